@@ -179,7 +179,9 @@ internal sealed class Consumer : IDisposable
     }
 
     /// <summary>Delivers at most one message, instead of <see cref="RunAsync"/>.</summary>
-    /// <exception cref="AdminException">The source has failed, or the client holds too many messages.</exception>
+    /// <exception cref="AdminException">
+    /// The source has failed or stayed unavailable for the caller's timeout, or the client holds too many messages.
+    /// </exception>
     public async Task TakeOneAsync(TimeSpan wait)
     {
         _tableMemory.Set(Delivery.Cost * (long)_outstanding);
@@ -187,7 +189,19 @@ internal sealed class Consumer : IDisposable
             throw new AdminException(ErrorCode.PolicyViolation, "The broker's memory is full. Settle messages.");
         await _client.ThrottleAsync(_session, ClientQuota.ConsumerByteRate, _stop);
         Credit = 1;
-        await SendAllAsync((await _source.FetchAsync(new(1, wait) { Memory = _client.Transit }, _stop)).Records);
+        long start = _client.Time.GetTimestamp();
+        Page page;
+
+        // The client takes a result without a message for an empty queue.
+        while ((page = await _source.FetchAsync(new(1, wait) { Memory = _client.Transit }, _stop)).Obstacle is { } error
+            && !IsStopped)
+        {
+            if (_client.Time.GetElapsedTime(start) >= _client.Caller.Timeout)
+                throw new AdminException(error);
+            await _client.DelayAsync(Pause, _stop);
+        }
+
+        await SendAllAsync(page.Records);
         _sink.OnPageEnd();
     }
 

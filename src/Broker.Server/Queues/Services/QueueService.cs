@@ -388,8 +388,7 @@ internal sealed class QueueService(
                 bool isLast = wait.IsOver;
                 bool isBusy = (isLast || limits.MinBytes <= 1 || await HasEnoughAsync(parts, limits))
                     && await AcquireAsync(parts, round.Rotation, limits);
-                bool isSearching = isBusy && parts[0].Delivery.Acquisition.Selector is not null;
-                if ((isLast && !(isSearching && deadlines.Now < searchEnd)) || round.Parts.Exists(IsUrgent))
+                if ((isLast && !(isBusy && deadlines.Now < searchEnd)) || round.Parts.Exists(IsUrgent))
                     return hasWaited;
 
                 if (isBusy)

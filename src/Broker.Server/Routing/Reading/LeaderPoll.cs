@@ -128,16 +128,20 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
         Unavailable.UnionWith(calls.Where(each => each.Leader == BrokerId.None)
             .SelectMany(each => each.Call.Partitions, (_, position) => position.Partition));
         calls.RemoveAll(each => each.Leader == BrokerId.None);
-        if (calls.Count > 1 || Remaining(end) == TimeSpan.Zero)
+
+        // The clock is read once, so that every leader is asked even if the time runs out during this pass.
+        TimeSpan left = Remaining(end);
+        if (calls.Count > 1 || left == TimeSpan.Zero)
         {
             foreach ((BrokerId leader, TCall call) in calls.TakeWhile(_ => !IsDecided && !_isThrottled))
                 await TakeAllAsync(leader, call, await CallAsync(leader, Limit(call, TimeSpan.Zero)), stop);
+            left = Remaining(end);
         }
 
         // A leader whose partitions all failed would end the wait at once.
         calls.RemoveAll(each => Array.TrueForAll(each.Call.Partitions, one => Unavailable.Contains(one.Partition)));
         TimeSpan longest = Unavailable.Count > 0 ? TimeSpan.FromMilliseconds(MaxPauseMs) : MaxWait;
-        TimeSpan wait = Remaining(end) is var left && left < longest ? left : longest;
+        TimeSpan wait = left < longest ? left : longest;
         if (page.Records.Count > 0 || Error is not null || HasSkipped || _isThrottled || stop.IsCancellationRequested)
             return;
         if (wait == TimeSpan.Zero || calls.Count == 0)

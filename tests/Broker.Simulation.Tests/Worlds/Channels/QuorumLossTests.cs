@@ -4,6 +4,7 @@ using Broker.Metadata.Fields;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Coordination;
+using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Routing;
 using Broker.Simulation.Tests.Worlds.Clusters;
@@ -174,6 +175,28 @@ public sealed class QuorumLossTests : IDisposable
         LoseQuorum();
         Assert.Null(_client.Host.Cluster.Image.FindTopic(InternalTopics.ConsumerOffsets));
         Assert.Contains("metadata quorum", Receive(queue, "jobs").Error?.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_get_that_cannot_read_never_reports_an_empty_queue(bool recovers)
+    {
+        _world.Produce(_client.Id, _world.Create("jobs", replicas: 5), "job");
+        LoseQuorum();
+        Task<GetResult?> getting = _client.Start(() => _client.Channel.GetAsync("jobs", noAck: true));
+        _world.World.RunFor(TimeSpan.FromSeconds(15));
+
+        if (recovers)
+        {
+            _world.World.Seats[0].Start();
+            Assert.Equal("job", ChannelClient.Show(Assert.IsType<GetResult>(_world.Finish(getting))));
+            return;
+        }
+
+        ReplyException failure = Assert.Throws<ReplyException>(() => _world.Finish(getting));
+        Assert.Equal(ReplyCode.InternalError, failure.Code);
+        Assert.Contains("metadata quorum", failure.Message, StringComparison.Ordinal);
     }
 
     private (Destination Topic, string Group) CreateUnread(bool isQueue)

@@ -23,6 +23,18 @@ public sealed class QueueOrderTests
     }
 
     [Fact]
+    public void A_receive_without_a_wait_finds_the_job_after_many_delayed_ones()
+    {
+        using var world = new QueueWorld(1, "share.ordering=none", "share.priority.enable=false");
+        string delayed = $"{new string('x', 400_000)} broker-delay-ms=600000";
+        for (int i = 0; i < 100; i++)
+            world.Send(delayed);
+        world.Send("ready");
+
+        Assert.Equal(["ready"], Values(world.Receive(world.Open(), count: 1)));
+    }
+
+    [Fact]
     public void A_lone_session_keeps_the_order_through_rollbacks()
     {
         using var world = new QueueWorld();

@@ -5,7 +5,9 @@ using Broker.Server.Services;
 namespace Broker.Server.Queues.Messaging.Sources;
 
 /// <param name="IsExhausted">Whether the source has nothing more to deliver now.</param>
-internal readonly record struct Page(IReadOnlyList<IncomingRecord> Records, bool IsExhausted);
+/// <param name="Obstacle">Why the source could not be read. The fetch may be repeated.</param>
+internal readonly record struct Page(
+    IReadOnlyList<IncomingRecord> Records, bool IsExhausted, RouteError? Obstacle = null);
 
 /// <summary>The records of a consumer, and what becomes of them. Use it in the consumer's serial.</summary>
 internal abstract class MessageSource

@@ -11,7 +11,7 @@ internal sealed class QueueSource(ICallerSession caller, Destination topic, stri
     {
         options = options with { Selector = selector };
         FetchResult result = await CallAsync(() => caller.ReceiveAsync(topic, group, options, stop));
-        return new(result.Records, result.Records.Count == 0);
+        return new(result.Records, result.Records.Count == 0, result.Error);
     }
 
     public override Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
