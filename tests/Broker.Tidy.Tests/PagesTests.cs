@@ -7,7 +7,7 @@ namespace Broker.Tidy.Tests;
 public sealed partial class PagesTests
 {
     private const string Index = "docs/README.md";
-    private const string Decisions = "docs/decisions/README.md";
+    private const string Design = "docs/design/README.md";
 
     [Fact]
     public void Links_lead_to_files_and_headings() => Report.None(
@@ -21,8 +21,8 @@ public sealed partial class PagesTests
     public void Every_page_is_in_the_index() => Report.None(
         from page in Repository.FilesBelow("docs", "*.md")
         where page != Index
-        let index = page.StartsWith("docs/decisions/", StringComparison.Ordinal) && page != Decisions
-            ? Decisions
+        let index = page.StartsWith("docs/design/", StringComparison.Ordinal) && page != Design
+            ? Design
             : Index
         where !new Page(index).Links.Any(link => link.File == page)
         select $"{page} is not linked from {index}",
@@ -33,7 +33,7 @@ public sealed partial class PagesTests
         from page in Repository.FilesBelow("docs", "*.md")
         where page != Index && page.Count(letter => letter == '/') == 1
         select page,
-        "a page belongs in start, develop, operate, migrate, reference or internals");
+        "a page belongs in start, develop, operate, migrate, reference, internals or design");
 
     [Fact]
     public void Only_the_changelog_names_commits() => Report.None(
