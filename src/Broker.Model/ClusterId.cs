@@ -5,7 +5,7 @@ namespace Broker.Model;
 /// <summary>A cluster's identity, minted once by its first metadata leader.</summary>
 internal readonly record struct ClusterId(Guid Value)
 {
-    // A recovery keeps this many bytes, and counts itself in the next two (decision 0027).
+    // A recovery keeps this many bytes, and counts itself in the next two (docs/design/disaster-recovery.md).
     private const int RootBytes = 10;
 
     public static readonly ClusterId Empty = new(Guid.Empty);

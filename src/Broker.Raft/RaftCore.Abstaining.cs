@@ -3,7 +3,7 @@ using Broker.Model;
 namespace Broker.Raft;
 
 // Raft assumes that a server never loses persistent state (§3.8). A replica that may have lost some abstains until a
-// leader has repaired it. See docs/decisions/0011 (lost disks), 0012 (relaxed groups) and 0026 (torn tails).
+// leader has repaired it. See docs/design/durability.md.
 internal sealed partial class RaftCore
 {
     /// <summary>Set by <see cref="Quarantine"/> and never cleared. Implies <see cref="Abstains"/>.</summary>

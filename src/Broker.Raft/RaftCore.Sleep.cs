@@ -2,8 +2,8 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-// Hibernation (docs/decisions/0008). Between a leader and a caught-up follower, the heartbeats of their brokers replace
-// those of the group. This changes no term, vote or log, so it can affect only liveness.
+// Hibernation (docs/design/runtime.md). Between a leader and a caught-up follower, the heartbeats of their brokers
+// replace those of the group. This changes no term, vote or log, so it can affect only liveness.
 //
 //   1. An idle leader sends each caught-up follower its commit index once more, in a sleep notice. That follower is
 //      then asleep: it gets no heartbeats, and counts as heard.

@@ -15,7 +15,7 @@ internal readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool 
 {
     /// <summary>
     /// Whether the replica may also have lost its vote. It then abstains until a leader has stored a barrier entry on
-    /// enough other voters that the lost vote cannot elect another leader (docs/decisions/0011).
+    /// enough other voters that the lost vote cannot elect another leader (docs/design/durability.md).
     /// </summary>
     public bool HasForgottenVotes { get; init; }
 
@@ -27,7 +27,7 @@ internal readonly record struct RaftStart(HardState Hard, LogIndex Commit, bool 
 
     /// <summary>
     /// Whether a crash may have cost the replica the tail of its acknowledged entries. If that is its only loss, it
-    /// abstains but takes part in unanimous elections (docs/decisions/0012 and 0026).
+    /// abstains but takes part in unanimous elections (docs/design/durability.md).
     /// </summary>
     public bool MayHaveLostTail { get; init; }
 

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Broker.Server.Tests;
 
-/// <summary>Topics with broker.durability=relaxed: what is written counts (docs/decisions/0012).</summary>
+/// <summary>Topics with broker.durability=relaxed: what is written counts (docs/design/durability.md).</summary>
 [Trait("Tier", "Default")]
 public sealed class RelaxedTopicTests
 {

@@ -13,7 +13,7 @@ public sealed class ProjectGraphTests
             from reference in allowed is null ? ["(is not in the table)"] : project.Projects.Except(allowed)
             select $"{project.Path} → {reference}";
 
-        Report.None(breaches, "what is absent from the table in docs/internals/architecture.md is forbidden");
+        Report.None(breaches, "a project may reference only what ProjectTable lists");
     }
 
     [Fact]

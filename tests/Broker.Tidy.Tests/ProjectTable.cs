@@ -1,7 +1,7 @@
 namespace Broker.Tidy.Tests;
 
 /// <summary>
-/// Who may refer to whom, and which packages each room may use: the table of docs/internals/architecture.md in code.
+/// The projects and packages that each project may reference.
 /// What is absent here is forbidden. A room that does not exist yet may stand here already.
 /// </summary>
 internal static class ProjectTable

@@ -4,7 +4,9 @@ using Xunit;
 
 namespace Broker.Tidy.Tests;
 
-/// <summary>Only <c>QueueImage</c> derives a queue from what the metadata stores (decision 0142).</summary>
+/// <summary>
+/// Only <c>QueueImage</c> derives a queue from what the metadata stores (docs/design/data-safety.md).
+/// </summary>
 public sealed class QueueLayerTests
 {
     private const string Metadata = "Broker.Metadata";

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Broker.Tidy.Tests;
 
-/// <summary>The changes of a queue's rules are reviewed in one place (decision 0142).</summary>
+/// <summary>The changes of a queue's rules are reviewed in one place (docs/design/data-safety.md).</summary>
 public sealed class RuleSourceTests
 {
     private static readonly SourceFile[] Files =

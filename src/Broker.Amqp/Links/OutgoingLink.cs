@@ -228,7 +228,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
 
     /// <summary>
     /// Qpid JMS releases a message whose listener threw. It releases prefetched ones only on a link without credit: in
-    /// a transacted session, or when a consumer closes with an earlier message unacknowledged (decision 0066).
+    /// a transacted session, or when a consumer closes with an earlier message unacknowledged
+    /// (docs/design/other-protocols.md).
     /// </summary>
     private bool IsListenerFailure(Delivery released) =>
         Connection.IsQpidJms && _hasDeadLetters && !Session.IsTransacted && !_wasDrained && End is null

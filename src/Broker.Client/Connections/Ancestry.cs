@@ -16,7 +16,7 @@ internal enum Kinship
     Copy,
 }
 
-/// <summary>Where a cluster's data comes from, as its metadata reports (decision 0125).</summary>
+/// <summary>Where a cluster's data comes from, as its metadata reports (docs/design/disaster-recovery.md).</summary>
 /// <param name="Lineage">Null for Apache Kafka, like <paramref name="Origin"/>.</param>
 /// <param name="Site">Null unless the cluster is one of several sites.</param>
 internal sealed record Ancestry(string? Cluster, string? Lineage, string? Origin, int Generation, string? Site)

@@ -7,8 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Broker.HttpApi.Management;
 
 /// <summary>
-/// The part of RabbitMQ's management API that programs call (decision 0126). Its routes only translate to admin
-/// operations. It matches paths itself, because RabbitMQ ignores empty segments, and names contain encoded slashes.
+/// The part of RabbitMQ's management API that programs call (docs/design/other-protocols.md). Its routes only translate
+/// to admin operations. It matches paths itself, because RabbitMQ ignores empty segments, and names contain encoded
+/// slashes.
 /// </summary>
 internal static class ManagementRoutes
 {

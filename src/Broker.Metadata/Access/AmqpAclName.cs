@@ -4,8 +4,8 @@ namespace Broker.Metadata;
 
 /// <summary>
 /// The subject of a topic ACL such as <c>amqp:queues/shop/jobs</c> or <c>amqp:exchanges/%2F/events</c>: a declared
-/// queue or an exchange, by the name that it has in exactly one virtual host (decision 0148). No topic can have such a
-/// name. Both parts are percent-encoded.
+/// queue or an exchange, by the name that it has in exactly one virtual host (docs/design/access-control.md). No topic
+/// can have such a name. Both parts are percent-encoded.
 /// </summary>
 /// <param name="Name">In a prefixed ACL, the start of the names, which may be empty.</param>
 internal readonly record struct AmqpAclName(bool IsQueue, string Host, string Name)

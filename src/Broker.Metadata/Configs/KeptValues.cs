@@ -4,8 +4,8 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>
-/// The committed values of the settings that can discard data (decision 0141). They are stored as one cluster-wide
-/// config of KEY=VALUE pairs, which brokers of release 1.4.0 also apply, and which backups carry.
+/// The committed values of the settings that can discard data (docs/design/data-safety.md). They are stored as one
+/// cluster-wide config of KEY=VALUE pairs, which brokers of release 1.4.0 also apply, and which backups carry.
 /// </summary>
 internal static class KeptValues
 {

@@ -8,7 +8,7 @@ namespace Broker.Metadata.Exchanges;
 
 /// <summary>
 /// A delayed exchange keeps its waiting messages in a replicated queue without consumers. Each one expires when it is
-/// due, and is dead-lettered to the exchange (decision 0126).
+/// due, and is dead-lettered to the exchange (docs/design/other-protocols.md).
 /// </summary>
 internal static class DelayQueues
 {

@@ -9,8 +9,8 @@ using Scoped = (string Host, string Name);
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>
-/// The virtual hosts, exchanges, declared queues, bindings and policies of an image (decision 0105). Both ends of every
-/// binding exist. Immutable, and the same object until something in it changes.
+/// The virtual hosts, exchanges, declared queues, bindings and policies of an image (docs/design/other-protocols.md).
+/// Both ends of every binding exist. Immutable, and the same object until something in it changes.
 /// </summary>
 internal sealed record ExchangeTopology
 {

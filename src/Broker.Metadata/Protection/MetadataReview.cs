@@ -3,9 +3,9 @@ using Broker.Metadata.Exchanges;
 namespace Broker.Metadata;
 
 /// <summary>
-/// Compares the resolved rules, and the routes of waiting messages, before and after a change of the metadata (decision
-/// 0142). The controller refuses by its result, and dry runs report it. It looks only at what the records touch. Pure,
-/// and not thread-safe.
+/// Compares the resolved rules, and the routes of waiting messages, before and after a change of the metadata
+/// (docs/design/data-safety.md). The controller refuses by its result, and dry runs report it. It looks only at what
+/// the records touch. Pure, and not thread-safe.
 /// </summary>
 /// <param name="isProtectedOnly">Skips the losses that no protection can forbid.</param>
 internal sealed class MetadataReview(

@@ -4,7 +4,9 @@ using Broker.Model;
 
 namespace Broker.Metadata;
 
-/// <summary>The names and prefixes whose topics no request may discard data of (decision 0123). Immutable.</summary>
+/// <summary>
+/// The names and prefixes whose topics no request may discard data of (docs/design/data-safety.md). Immutable.
+/// </summary>
 internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, ImmutableSortedSet<string> Prefixes)
 {
     public const int MaxCount = 10_000;

@@ -6,9 +6,9 @@ namespace Broker.Metadata;
 
 /// <summary>
 /// A queue of any kind, or another share group, as one <see cref="ClusterImage"/> has it: the only source of its names,
-/// kind, state, rules, dead-letter target and protections (decision 0142). It is derived at each look-up and never
-/// stored, so it is also right for an image that a review or a restore has drafted. It refers to its whole image, so
-/// keep its id or its rules instead of it. Immutable.
+/// kind, state, rules, dead-letter target and protections (docs/design/data-safety.md). It is derived at each look-up
+/// and never stored, so it is also right for an image that a review or a restore has drafted. It refers to its whole
+/// image, so keep its id or its rules instead of it. Immutable.
 /// </summary>
 internal sealed class QueueImage
 {

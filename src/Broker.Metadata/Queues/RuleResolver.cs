@@ -10,7 +10,7 @@ namespace Broker.Metadata;
 
 /// <summary>
 /// Resolves the rules of a queue or share group from defaults, configs, arguments and policies, and names the source
-/// of each (decision 0142). Nothing else reads those sources. Pure.
+/// of each (docs/design/data-safety.md). Nothing else reads those sources. Pure.
 /// </summary>
 internal sealed class RuleResolver
 {

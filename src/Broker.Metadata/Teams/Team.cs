@@ -2,7 +2,9 @@ using MessagePack;
 
 namespace Broker.Metadata;
 
-/// <summary>The limits of the topics whose names start with a prefix (decision 0101). Null is no limit.</summary>
+/// <summary>
+/// The limits of the topics whose names start with a prefix (docs/design/access-control.md). Null is no limit.
+/// </summary>
 [MessagePackObject]
 internal sealed record Team(
     [property: Key(0)] string Prefix,

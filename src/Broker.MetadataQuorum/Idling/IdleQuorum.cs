@@ -3,9 +3,9 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Lets the brokers' heartbeats replace the quorum's own while it is idle (docs/decisions/0150). The leader then skips
-/// its rounds, and each follower's election timer counts the leader's status instead. Only timing depends on this.
-/// Thread-safe; no member blocks.
+/// Lets the brokers' heartbeats replace the quorum's own while it is idle (docs/design/runtime.md). The leader then
+/// skips its rounds, and each follower's election timer counts the leader's status instead. Only timing depends on
+/// this. Thread-safe; no member blocks.
 /// </summary>
 /// <param name="resumeRounds">Called when the leader stops skipping its rounds.</param>
 internal sealed class IdleQuorum(Voter voter, QuorumOptions options, QuorumEnvironment environment, Action resumeRounds)

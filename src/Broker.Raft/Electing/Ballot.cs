@@ -6,7 +6,7 @@ namespace Broker.Raft;
 /// The tally of one election or pre-vote. Only a voter's first response counts, and the configuration decides who is a
 /// voter. The candidate wins with a majority of non-abstaining votes (§3.4). It also wins unanimously, whatever the
 /// voters have lost, because no voter then has a more up-to-date log. Unless the group is relaxed, a quarantined voter
-/// need only respond for that (docs/decisions/0026).
+/// need only respond for that (docs/design/durability.md).
 /// </summary>
 internal sealed class Ballot(Configuration configuration, BrokerId candidate, bool isRelaxed)
 {

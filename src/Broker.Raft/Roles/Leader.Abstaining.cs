@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Raft;
 
-// The leader's side of readmitting a follower that abstains (docs/decisions/0011).
+// The leader's side of readmitting a follower that abstains (docs/design/durability.md).
 internal sealed partial class Leader
 {
     /// <summary>

@@ -4,8 +4,8 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-// Each replica evicts uploaded segments by itself, without an entry (decision 0044). A checkpoint comes first, so that
-// after a crash the replica never lacks both a segment and the manifest that replaces it.
+// Each replica evicts uploaded segments by itself, without an entry (docs/design/object-storage.md). A checkpoint comes
+// first, so that after a crash the replica never lacks both a segment and the manifest that replaces it.
 internal sealed partial class GroupOwner
 {
     /// <summary>How long a follower that makes no progress, or is installing a snapshot, delays an eviction.</summary>

@@ -5,7 +5,7 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 // After an unexpected exception, the replica's memory is not trusted. It ends as if its process had been killed: the
-// core gets no more input, and nothing more is written, checkpointed or deleted. See decision 0074.
+// core gets no more input, and nothing more is written, checkpointed or deleted. See docs/design/durability.md.
 internal sealed partial class GroupOwner
 {
     private Exception? _failure;

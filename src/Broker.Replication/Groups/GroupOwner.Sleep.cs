@@ -3,7 +3,7 @@ using Broker.Raft;
 
 namespace Broker.Replication;
 
-// A caught-up group hibernates (docs/decisions/0008-hibernation.md). The core arranges that with its peers. This part
+// A caught-up group hibernates (docs/design/runtime.md). The core arranges that with its peers. This part
 // adds what the core cannot know: whether the surrounding components have work, and when the replica stops.
 internal sealed partial class GroupOwner
 {

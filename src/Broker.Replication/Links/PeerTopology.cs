@@ -4,10 +4,10 @@ using Broker.Model;
 namespace Broker.Replication;
 
 /// <summary>
-/// Which brokers reach which, and the routes around this broker's broken links (docs/decisions/0050). A broker with a
-/// broken link exchanges reports with its peers once per ping interval, so a fully connected cluster exchanges nothing.
-/// A route is used and advertised only after a call has succeeded on it, so routes to a dead broker do not linger.
-/// Thread-safe.
+/// Which brokers reach which, and the routes around this broker's broken links (docs/design/failure-detection.md). A
+/// broker with a broken link exchanges reports with its peers once per ping interval, so a fully connected cluster
+/// exchanges nothing. A route is used and advertised only after a call has succeeded on it, so routes to a dead broker
+/// do not linger. Thread-safe.
 /// </summary>
 internal sealed class PeerTopology
 {

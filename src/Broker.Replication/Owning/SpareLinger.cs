@@ -5,7 +5,7 @@ namespace Broker.Replication;
 /// <summary>
 /// Batches one owner loop's small appends to spare followers, which their commit does not need. Those followers then
 /// wake and flush once per linger, not once per write. A commit that is late without them ends the linger at once, and
-/// repeated late commits suspend it. See docs/decisions/0070. OWNER only.
+/// repeated late commits suspend it. See docs/design/storage.md. OWNER only.
 /// </summary>
 internal sealed class SpareLinger : IDisposable
 {

@@ -5,9 +5,9 @@ using Broker.Storage;
 namespace Broker.Replication;
 
 /// <summary>
-/// Repairs a replica whose log was shortened or compacted and has no checkpoint for the removed entries (decision
-/// 0009). The replica votes and acknowledges, but neither campaigns nor writes checkpoints. It fetches the state from
-/// the leader or, without one, from any member, and then reopens. OWNER only.
+/// Repairs a replica whose log was shortened or compacted and has no checkpoint for the removed entries
+/// (docs/design/replication.md). The replica votes and acknowledges, but neither campaigns nor writes checkpoints. It
+/// fetches the state from the leader or, without one, from any member, and then reopens. OWNER only.
 /// </summary>
 internal sealed class LostState(
     GroupOwner owner, RaftCore core, SnapshotInstaller repair, LeaderlessTime leaderless, GroupContext context)

@@ -13,7 +13,9 @@ using Broker.Server.Services;
 
 namespace Broker.Server.Admin;
 
-/// <summary>Begins, takes over and ends the copies of other clusters' topics (decision 0155). Thread-safe.</summary>
+/// <summary>
+/// Begins, takes over and ends the copies of other clusters' topics (docs/design/administration.md). Thread-safe.
+/// </summary>
 internal sealed class CopyAdmin(
     IClusterView cluster, ControllerClient controller, LogRequests logs, Authorizer authorizer, AuditLog audit,
     LiveOptions options, TimeProvider time)

@@ -1,8 +1,8 @@
 namespace Broker.Server.Budgets;
 
 /// <summary>
-/// Divides the reserve above a limit (decision 0034). An owner may hold only a multiple of what is left of the reserve,
-/// so the owner that has filled the budget stops at the limit, and each further one leaves some for the next.
+/// Divides the reserve above a limit (docs/design/runtime.md). An owner may hold only a multiple of what is left of the
+/// reserve, so the owner that has filled the budget stops at the limit, and each further one leaves some for the next.
 /// </summary>
 internal static class FairShare
 {

@@ -4,7 +4,7 @@ namespace Broker.Server.Budgets;
 
 /// <summary>
 /// Attributes names of one resource type to the principal that a prefixed ACL lets create state under them. All brokers
-/// reach the same result, so nothing has to be stored with the state (decision 0101). Thread-safe.
+/// reach the same result, so nothing has to be stored with the state (docs/design/access-control.md). Thread-safe.
 /// </summary>
 internal sealed class PrefixPrincipals(IEnumerable<AclBinding> acls, AclResourceType type)
 {

@@ -5,8 +5,8 @@ using Broker.Server.Configuration.Live;
 namespace Broker.Server.Discarding;
 
 /// <summary>
-/// The one source of the rules by which this broker deletes data (decision 0140). It returns none while they may be
-/// stale, or while another broker's static settings are unknown. A full disk is no exception. Thread-safe.
+/// The one source of the rules by which this broker deletes data (docs/design/data-safety.md). It returns none while
+/// they may be stale, or while another broker's static settings are unknown. A full disk is no exception. Thread-safe.
 /// </summary>
 /// <param name="isImageCurrent">
 /// Whether the image has every change of a rule that has returned to its client. Called before the image is read.

@@ -16,10 +16,10 @@ namespace Broker.Server.Handlers;
 /// Metadata, versions 0 to 13. Served from this broker's image, overlaid with the newer leaders that its own replicas
 /// know. Brokers are listed while they are alive, and for a few seconds more. A partition whose leader is dead or
 /// unknown has leader -1 and LEADER_NOT_AVAILABLE. If too few replicas are alive to elect a leader, one of them is
-/// shown instead and serves reads, and a client that keeps retrying is sent to the other replicas (decision 0004).
-/// Right after a leader is lost, the request waits for the election (decision 0005). Topics can be looked up by id from
-/// version 10 on. <see cref="UnlistedBrokers"/> and <see cref="MisroutedPartitions"/> explain the exceptions for
-/// librdkafka.
+/// shown instead and serves reads, and a client that keeps retrying is sent to the other replicas
+/// (docs/design/client-failover.md). Right after a leader is lost, the request waits for the election
+/// (docs/design/client-failover.md). Topics can be looked up by id from version 10 on. <see cref="UnlistedBrokers"/>
+/// and <see cref="MisroutedPartitions"/> explain the exceptions for librdkafka.
 /// </summary>
 internal sealed class MetadataHandler(
     MetadataService metadata, IClusterView cluster, Authorizer authorizer, TimeProvider time)

@@ -11,8 +11,9 @@ internal enum DiskState : byte
 }
 
 /// <summary>
-/// Decides from samples whether a disk is hung or far slower than its peers' (docs/decisions/0032). The deadline is
-/// divided into ten windows, and a window's latency is the age of its oldest operation. All durations are in samples.
+/// Decides from samples whether a disk is hung or far slower than its peers' (docs/design/failure-detection.md). The
+/// deadline is divided into ten windows, and a window's latency is the age of its oldest operation. All durations are
+/// in samples.
 /// </summary>
 internal sealed class DiskAssessment(TimeSpan deadline)
 {

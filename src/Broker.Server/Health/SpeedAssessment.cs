@@ -5,8 +5,8 @@ namespace Broker.Server.Health;
 internal sealed record SpeedComparison(long Bytes, TimeSpan Own, TimeSpan Peers, TimeSpan Duration = default);
 
 /// <summary>
-/// Decides when a broker compares its speed with its peers', and whether it is far slower (docs/decisions/0079). Time
-/// is counted in windows of one second.
+/// Decides when a broker compares its speed with its peers', and whether it is far slower
+/// (docs/design/failure-detection.md). Time is counted in windows of one second.
 /// </summary>
 internal sealed class SpeedAssessment
 {

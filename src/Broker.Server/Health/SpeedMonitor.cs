@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Health;
 
 /// <summary>
-/// Finds the brokers whose network or CPU makes them far slower than their peers (docs/decisions/0079). Each broker
-/// decides on itself, and <see cref="DiskMonitor"/> adds the result to the brokers that should not lead.
+/// Finds the brokers whose network or CPU makes them far slower than their peers (docs/design/failure-detection.md).
+/// Each broker decides on itself, and <see cref="DiskMonitor"/> adds the result to the brokers that should not lead.
 /// </summary>
 internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> image, TimeProvider time, ILogger logger)
 {

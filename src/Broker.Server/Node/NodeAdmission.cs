@@ -13,7 +13,7 @@ namespace Broker.Server.Node;
 
 /// <summary>
 /// Decides when a broker may serve: once it has registered and has the current metadata or, without a metadata leader,
-/// from the newest image that it can get, until that is too stale (decision 0122).
+/// from the newest image that it can get, until that is too stale (docs/design/metadata-quorum.md).
 /// </summary>
 internal sealed partial class NodeAdmission
 {

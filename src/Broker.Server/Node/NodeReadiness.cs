@@ -7,7 +7,9 @@ using Broker.Server.Reconciliation;
 
 namespace Broker.Server.Node;
 
-/// <summary>Decides whether another broker can be stopped, once this one serves clients (decision 0035).</summary>
+/// <summary>
+/// Decides whether another broker can be stopped, once this one serves clients (docs/design/failure-detection.md).
+/// </summary>
 internal sealed class NodeReadiness
 {
     private readonly DiskMonitor _disk;

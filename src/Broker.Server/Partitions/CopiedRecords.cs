@@ -3,7 +3,9 @@ using Broker.Model;
 
 namespace Broker.Server.Partitions;
 
-/// <summary>The part of a partition's log that came from another cluster (decision 0155). Any thread.</summary>
+/// <summary>
+/// The part of a partition's log that came from another cluster (docs/design/administration.md). Any thread.
+/// </summary>
 internal static class CopiedRecords
 {
     /// <summary>The offset after them. It is the log end until the topic's own first epoch has begun.</summary>

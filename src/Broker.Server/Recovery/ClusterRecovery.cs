@@ -5,7 +5,8 @@ using Broker.Storage;
 
 namespace Broker.Server.Recovery;
 
-// The steps of 'broker recover' (decision 0027). The survivors store all state, so a repeated command continues.
+// The steps of 'broker recover' (docs/design/disaster-recovery.md). The survivors store all state, so a repeated
+// command continues.
 //   plan      read every broker's inventory, account for the others, and compute the plan; nothing changes
 //   freeze    each survivor stops serving; if the frozen inventories give another plan, all resume
 //   confirm   each survivor carries out the recovery together with the others

@@ -7,8 +7,8 @@ using Broker.Model;
 namespace Broker.Server.Security;
 
 /// <summary>
-/// The names of temporary queues and topics, which identify their creator (decision 0102). A name ends in 32 hex
-/// digits: the marker, 15 random ones, and 16 of a hash of everything before them and the user's name.
+/// The names of temporary queues and topics, which identify their creator (docs/design/access-control.md). A name ends
+/// in 32 hex digits: the marker, 15 random ones, and 16 of a hash of everything before them and the user's name.
 /// </summary>
 internal static class TemporaryNames
 {

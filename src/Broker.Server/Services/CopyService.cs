@@ -13,7 +13,9 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Services;
 
-/// <summary>Appends another cluster's batches at their own offsets (decision 0155). Thread-safe.</summary>
+/// <summary>
+/// Appends another cluster's batches at their own offsets (docs/design/administration.md). Thread-safe.
+/// </summary>
 internal sealed class CopyService(PartitionFinder finder, IPartitions partitions, Deadlines deadlines)
 {
     /// <summary>A running copy sends a request for each partition far more often.</summary>

@@ -5,7 +5,8 @@ namespace Broker.Server.Services;
 /// <summary>
 /// For how long one connection has been retrying for partitions that this broker sees as offline. Their majority may be
 /// working beyond a network partition, but stock clients keep asking the broker that they are connected to. So a
-/// client that keeps retrying is sent to each of the other replicas in turn (decision 0004). Thread-safe.
+/// client that keeps retrying is sent to each of the other replicas in turn (docs/design/client-failover.md).
+/// Thread-safe.
 /// </summary>
 internal sealed class LeaderSearch
 {

@@ -5,7 +5,8 @@ namespace Broker.Server.Services;
 
 /// <summary>
 /// Decides when one connection's client must refresh its metadata because another broker has gone silent. A host that
-/// dies resets no connection, so the client would wait for its own timeouts (decision 0091). Thread-safe.
+/// dies resets no connection, so the client would wait for its own timeouts (docs/design/client-failover.md).
+/// Thread-safe.
 /// </summary>
 internal sealed class MetadataRefresh
 {

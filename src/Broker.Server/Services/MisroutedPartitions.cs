@@ -6,7 +6,8 @@ namespace Broker.Server.Services;
 /// <summary>
 /// The partitions for which one librdkafka connection got NOT_LEADER_OR_FOLLOWER. If that library sees a leader change
 /// to this broker and back within a moment, it takes this broker for a preferred replica, and stays until the leader's
-/// id changes again. So a client that ignores the leader gets this broker's id once (decision 0004). Thread-safe.
+/// id changes again. So a client that ignores the leader gets this broker's id once (docs/design/client-failover.md).
+/// Thread-safe.
 /// </summary>
 internal sealed class MisroutedPartitions
 {

@@ -7,7 +7,7 @@ namespace Broker.Server.Services;
 
 /// <summary>
 /// Chooses the <see cref="UnlistedBrokers"/> that librdkafka is still given. Each removal can deadlock it, and helps
-/// only if the host may be lost while other brokers do its work (decision 0004). Thread-safe.
+/// only if the host may be lost while other brokers do its work (docs/design/client-failover.md). Thread-safe.
 /// </summary>
 internal sealed class RetainedBrokers(IClusterView cluster)
 {

@@ -3,9 +3,9 @@ using Broker.Replication;
 namespace Broker.Server.Timing;
 
 /// <summary>
-/// Fires the periodic work of one broker from one timer, so that it shares a wake-up (decision 0127). A timer fires at
-/// the nearest <see cref="Tick"/> or <see cref="SlowTick"/>, and so up to half of that early or late. A timer whose
-/// time is no multiple of the tick is exact. The callback of a timer that was created in the
+/// Fires the periodic work of one broker from one timer, so that it shares a wake-up (docs/design/runtime.md). A timer
+/// fires at the nearest <see cref="Tick"/> or <see cref="SlowTick"/>, and so up to half of that early or late. A timer
+/// whose time is no multiple of the tick is exact. The callback of a timer that was created in the
 /// <see cref="RunQueueContext"/> runs on an I/O thread, and that of any other on the thread pool. Thread-safe.
 /// </summary>
 internal sealed class TickClock(TimeProvider time) : TimeProvider

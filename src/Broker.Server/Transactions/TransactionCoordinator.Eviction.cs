@@ -6,7 +6,7 @@ using Broker.Server.Transactions.Verifying;
 
 namespace Broker.Server.Transactions;
 
-// Deletes the ids of old checkpoints, and lets partitions drop their producers (decision 0107).
+// Deletes the ids of old checkpoints, and lets partitions drop their producers (docs/design/coordinators.md).
 internal sealed partial class TransactionCoordinator
 {
     private const int MaxEvictionBatchBytes = 512 << 10;

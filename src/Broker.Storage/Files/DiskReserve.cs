@@ -5,8 +5,8 @@ namespace Broker.Storage;
 //   - Records are written only while the remaining space would still hold the whole reserve.
 //   - The reserve is preallocated in a file of written bytes, because other processes may fill the disk. When less
 //     than a slice (an eighth) is free, the file releases a slice. It grows back when there is enough space again.
-// Records in flight, consumers' progress and segment rewrites may each use a fixed share of the reserve (decision
-// 0033). The last eighth is only for the essential writes.
+// Records in flight, consumers' progress and segment rewrites may each use a fixed share of the reserve
+// (docs/design/storage.md). The last eighth is only for the essential writes.
 
 /// <summary>Disk space that records may not use. Thread-safe; members that block are marked DISK.</summary>
 internal sealed class DiskReserve : IDisposable

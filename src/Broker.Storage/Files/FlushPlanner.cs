@@ -6,7 +6,7 @@ namespace Broker.Storage;
 /// </summary>
 internal sealed class FlushPlanner
 {
-    /// <summary>With more files than this, one syncfs is faster than flushing each (docs/decisions/0002).</summary>
+    /// <summary>With more files than this, one syncfs is faster than flushing each (docs/design/storage.md).</summary>
     public const int MostFlushedSingly = 24;
 
     private readonly IFileSystem _fileSystem;

@@ -2,7 +2,7 @@ namespace Broker.Storage;
 
 /// <summary>
 /// A broker's redo journal: one flush makes the small appends of many partitions durable. It owns the files, and gives
-/// two to each disk loop's <see cref="JournalWriter"/>. See docs/decisions/0002.
+/// two to each disk loop's <see cref="JournalWriter"/>. See docs/design/storage.md.
 /// </summary>
 internal sealed class SharedJournal : IDisposable
 {

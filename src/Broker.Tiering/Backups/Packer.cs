@@ -6,7 +6,7 @@ namespace Broker.Tiering.Backups;
 
 /// <summary>
 /// Collects the small objects of a broker's part of one point in packs, so that requests grow with the bytes and not
-/// with the partitions (decision 0065). An object is stored only once its pack is. Thread-safe.
+/// with the partitions (docs/design/object-storage.md). An object is stored only once its pack is. Thread-safe.
 /// </summary>
 internal sealed class Packer(UploadResources resources, long number)
 {

@@ -11,8 +11,8 @@ using Broker.Tiering.Uploads;
 namespace Broker.Tiering.Retaining;
 
 /// <summary>
-/// Erases the batches before the log start of partitions that remain (decision 0067). Call <see cref="RewriteAsync"/>,
-/// prune up to its point, and then call <see cref="FinishAsync"/>.
+/// Erases the batches before the log start of partitions that remain (docs/design/disaster-recovery.md). Call
+/// <see cref="RewriteAsync"/>, prune up to its point, and then call <see cref="FinishAsync"/>.
 /// </summary>
 internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options, TimeProvider time)
 {

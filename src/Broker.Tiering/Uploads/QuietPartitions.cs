@@ -4,7 +4,7 @@ namespace Broker.Tiering.Uploads;
 
 /// <summary>
 /// Makes a broker's quiet partitions take turns to upload and to sweep, so that their requests do not grow with their
-/// number. Their records are safe in the backup meanwhile (decision 0065). One caller at a time.
+/// number. Their records are safe in the backup meanwhile (docs/design/object-storage.md). One caller at a time.
 /// </summary>
 internal sealed class QuietPartitions(RemoteLogOptions options, bool hasBackups, TimeProvider time)
 {

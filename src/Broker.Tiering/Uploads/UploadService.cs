@@ -17,8 +17,8 @@ using Broker.Tiering.Verifying;
 namespace Broker.Tiering.Uploads;
 
 /// <summary>
-/// The write side of tiered storage on one broker (decision 0044). It polls published state only, so it costs the
-/// produce path nothing and wakes no idle partition.
+/// The write side of tiered storage on one broker (docs/design/object-storage.md). It polls published state only, so it
+/// costs the produce path nothing and wakes no idle partition.
 /// </summary>
 internal sealed class UploadService
 {

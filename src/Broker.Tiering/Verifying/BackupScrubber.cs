@@ -10,8 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Tiering.Verifying;
 
 /// <summary>
-/// Checks what the points need for as long as a broker leads the metadata (decision 0063). Three loops share the state:
-/// one lists the objects of the latest point, one downloads those of all points, and one acts on the findings.
+/// Checks what the points need for as long as a broker leads the metadata (docs/design/disaster-recovery.md). Three
+/// loops share the state: one lists the objects of the latest point, one downloads those of all points, and one acts on
+/// the findings.
 /// </summary>
 /// <param name="repair">Asks the brokers to upload objects again.</param>
 internal sealed partial class BackupScrubber(

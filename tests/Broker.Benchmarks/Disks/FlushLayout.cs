@@ -6,7 +6,8 @@ namespace Broker.Benchmarks.Disks;
 
 /// <summary>
 /// What a round of "write to N partitions, make it durable" costs, by layout: the figures behind
-/// docs/decisions/0002. Every round appends to growing files; page cache is dropped 8 MiB behind the flushed position.
+/// docs/design/storage.md. Every round appends to growing files; page cache is dropped 8 MiB behind the flushed
+/// position.
 /// </summary>
 internal static class FlushLayout
 {

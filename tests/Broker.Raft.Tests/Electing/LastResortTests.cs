@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Broker.Raft.Tests.Electing;
 
-/// <summary>Elections of a relaxed group after the power failed (docs/decisions/0012).</summary>
+/// <summary>Elections of a relaxed group after the power failed (docs/design/durability.md).</summary>
 public sealed class LastResortTests
 {
     private const int Proposed = 10;
@@ -109,7 +109,9 @@ public sealed class LastResortTests
         Assert.Equal(leader.Log.LastIndex, _group[1].Core.PersistedIndex);
     }
 
-    /// <summary>As where the disk was lost (docs/decisions/0011): all that was committed is on the other one.</summary>
+    /// <summary>
+    /// As where the disk was lost (docs/design/durability.md): all that was committed is on the other one.
+    /// </summary>
     [Fact]
     public void Of_two_the_one_that_kept_its_power_leads_and_fills_the_other()
     {

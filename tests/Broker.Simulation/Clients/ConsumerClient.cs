@@ -46,7 +46,9 @@ internal sealed class ConsumerClient
     /// <summary>Whether a broker answers readers of a partition although it knows of no leader.</summary>
     public required Func<BrokerId, PartitionId, bool> ServesWithoutLeader { get; init; }
 
-    /// <summary>It does not understand who leads, and is answered where it has read (decision 0025).</summary>
+    /// <summary>
+    /// It does not understand who leads, and is answered where it has read (docs/design/client-failover.md).
+    /// </summary>
     public bool IsOld { get; init; }
 
     /// <summary>Where it stands; empty: it does not say, and reads from leaders alone.</summary>
@@ -123,7 +125,7 @@ internal sealed class ConsumerClient
 
     // Linearizable: the latest offset covers every batch that was acknowledged before it was asked for, and the
     // earliest every deletion, unless it comes from a replica that knows of no leader: that one tells what it last knew
-    // (decision 0014).
+    // (docs/design/storage.md).
     private async Task<Offset?> FindAsync(PartitionLedger partition, long timestamp)
     {
         Offset deleted = Offset.Max(partition.DeletedBelow, partition.BeginsAt);
@@ -206,7 +208,7 @@ internal sealed class ConsumerClient
         if (found is null)
             return null;
 
-        // Where no leader is heard others may have told of more (decision 0004).
+        // Where no leader is heard others may have told of more (docs/design/client-failover.md).
         isLate |= ServesWithoutLeader(answering, partition.Id);
         if (!isNear && !isOld)
         {

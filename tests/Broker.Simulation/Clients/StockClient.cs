@@ -147,7 +147,8 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
             (wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes) = (partition.Id.Index, position, 1000);
             FetchResponse.PartitionData? result = (await SendAsync(leader, request, 11))?.Responses[0].Partitions[0];
 
-            // Skips to the last record. A replica without a leader reports one more than it has (decision 0004).
+            // Skips to the last record. A replica without a leader reports one more than it has
+            // (docs/design/client-failover.md).
             if (result is { ErrorCode: ErrorCode.None, Records.Memory: { IsEmpty: false } records })
                 position = Math.Max(RecordBatchHeader.Read(records.Span).NextOffset.Value, result.HighWatermark - 1);
             else if (result is { ErrorCode: ErrorCode.OffsetOutOfRange })

@@ -6,7 +6,7 @@ namespace Broker.Simulation.Invariants;
 /// <summary>
 /// A broker that is being drained is given no replica that it has not: not by placement, a move, or a rebuilding. What
 /// was to come to it already may come. And the mark ends by the record that says so, and by nothing else
-/// (docs/decisions/0010).
+/// (docs/design/replication.md).
 /// </summary>
 internal sealed class DrainedGetsNothing(Findings findings)
 {

@@ -5,7 +5,7 @@ namespace Broker.Simulation.Invariants;
 
 /// <summary>
 /// Who lost its votes gives none, and asks for none, in a group that it was part of before, until it said there that it
-/// abstains and a leader told it how that ends (docs/decisions/0011-wiped-replicas.md). Seen on the wire.
+/// abstains and a leader told it how that ends (docs/design/durability.md). Seen on the wire.
 /// </summary>
 /// <param name="placedAt">When a replica was placed on a broker, by the metadata log.</param>
 internal sealed class ForgottenVotes(Findings findings, Func<PartitionId, BrokerId, long> placedAt)

@@ -24,7 +24,7 @@ internal sealed class OneVotePerTerm(Findings findings) : Invariant(findings)
             Vote(group, message.From, message.To, message.Term);
     }
 
-    // What it voted before can't matter any more once it counts again (docs/decisions/0011-wiped-replicas.md).
+    // What it voted before can't matter any more once it counts again (docs/design/durability.md).
     public override void Forgot(BrokerId broker)
     {
         foreach (var key in _votes.Keys.Where(key => key.Voter == broker).ToList())

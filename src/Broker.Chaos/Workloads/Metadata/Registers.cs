@@ -10,7 +10,7 @@ namespace Broker.Chaos.Workloads.Metadata;
 /// </summary>
 /// <remarks>
 /// A register has one writer, who gives it up for a new one when he does not know the outcome of a write: what is
-/// still tried then may take effect twice, and undo what was written in between, as decision 0022 says.
+/// still tried then may take effect twice, and undo what was written in between, as docs/design/data-safety.md says.
 /// </remarks>
 internal sealed class Registers : IWorkload
 {

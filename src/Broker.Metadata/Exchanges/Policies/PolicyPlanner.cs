@@ -3,7 +3,9 @@ using ConfigMap = System.Collections.Immutable.ImmutableSortedDictionary<string,
 
 namespace Broker.Metadata.Exchanges.Policies;
 
-/// <summary>Decides changes of policies, and what they change in queues and exchanges (decision 0126). Pure.</summary>
+/// <summary>
+/// Decides changes of policies, and what they change in queues and exchanges (docs/design/other-protocols.md). Pure.
+/// </summary>
 internal static class PolicyPlanner
 {
     public static AppliedPolicies? AppliedTo(TopologyRecord resource) =>

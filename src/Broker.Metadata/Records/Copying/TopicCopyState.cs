@@ -4,8 +4,8 @@ using MessagePack;
 namespace Broker.Metadata;
 
 /// <summary>
-/// A topic that is, or was, copied from another cluster with its offsets (decision 0155). Until its cutover it accepts
-/// only the copy's writes, and deletes only what the source has deleted.
+/// A topic that is, or was, copied from another cluster with its offsets (docs/design/administration.md). Until its
+/// cutover it accepts only the copy's writes, and deletes only what the source has deleted.
 /// </summary>
 /// <param name="SourceCluster">The source's cluster id.</param>
 /// <param name="SourceTopic">The topic's id there.</param>

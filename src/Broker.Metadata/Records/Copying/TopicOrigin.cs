@@ -3,7 +3,8 @@ using MessagePack;
 namespace Broker.Metadata;
 
 /// <summary>
-/// What a copied topic needs to serve the clients of its source (decision 0155). It stays until the topic is deleted.
+/// What a copied topic needs to serve the clients of its source (docs/design/administration.md). It stays until the
+/// topic is deleted.
 /// </summary>
 /// <param name="FirstEpoch">
 /// The lowest leader epoch of its partitions. The source's epochs are below it, and so are those of a copy that has

@@ -17,7 +17,7 @@ using Broker.Server.Services;
 
 namespace Broker.Server.Admin.Restoring;
 
-/// <summary>Plans and starts the restore of a topic or queue (decision 0064). Thread-safe.</summary>
+/// <summary>Plans and starts the restore of a topic or queue (docs/design/disaster-recovery.md). Thread-safe.</summary>
 /// <param name="catalog">Null if this broker has no backups.</param>
 /// <param name="prepareQueue">Provides the share group of a new queue.</param>
 internal sealed class TopicRestorer(

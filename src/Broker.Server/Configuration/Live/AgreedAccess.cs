@@ -6,7 +6,7 @@ namespace Broker.Server.Configuration.Live;
 
 /// <summary>
 /// Resolves the settings that grant access from the committed static settings of all registered brokers, so that no
-/// broker's own file decides what a client may do there (decision 0141). Any thread.
+/// broker's own file decides what a client may do there (docs/design/data-safety.md). Any thread.
 /// </summary>
 internal sealed class AgreedAccess(BrokerOptions own)
 {

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller.Copies;
 
 /// <summary>
-/// Keeps the metadata image in the data directory, so that the broker can start without the quorum (decision 0122).
-/// Thread-safe.
+/// Keeps the metadata image in the data directory, so that the broker can start without the quorum
+/// (docs/design/metadata-quorum.md). Thread-safe.
 /// </summary>
 internal sealed partial class ImageCopy : IMetadataSubscriber
 {

@@ -3,7 +3,9 @@ using static Broker.Server.Controller.Liveness.PeerSigns;
 
 namespace Broker.Server.Controller.Liveness;
 
-/// <summary>Decides from observations what state a peer is in, and this broker itself (decision 0050). Pure.</summary>
+/// <summary>
+/// Decides from observations what state a peer is in, and this broker itself (docs/design/failure-detection.md). Pure.
+/// </summary>
 internal static class FailureDetector
 {
     public static PeerVerdict OfPeer(PeerSigns signs)

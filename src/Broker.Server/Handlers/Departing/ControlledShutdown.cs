@@ -4,9 +4,9 @@ using Broker.Server.Network;
 namespace Broker.Server.Handlers.Departing;
 
 /// <summary>
-/// Moves clients to the new leaders when this broker stops (decision 0025). A client that supports leader hints
-/// (KIP-951) gets one. Any other client's connection is closed after its last response, which makes it refresh its
-/// metadata. Thread-safe.
+/// Moves clients to the new leaders when this broker stops (docs/design/client-failover.md). A client that supports
+/// leader hints (KIP-951) gets one. Any other client's connection is closed after its last response, which makes it
+/// refresh its metadata. Thread-safe.
 /// </summary>
 internal sealed class ControlledShutdown(ShutdownOptions options, TimeProvider time)
 {

@@ -7,7 +7,7 @@ namespace Broker.Server.Handlers.Dispatch;
 
 /// <summary>
 /// Disconnects an admin client whose request failed because this broker is cut off from the metadata quorum. Clients
-/// keep their broker and their controller until a connection fails (decision 0004). Thread-safe.
+/// keep their broker and their controller until a connection fails (docs/design/client-failover.md). Thread-safe.
 /// </summary>
 internal sealed class AdminFailover(IClusterView cluster)
 {

@@ -10,8 +10,9 @@ using Broker.Server.Partitions.Teams;
 namespace Broker.Server.Monitoring.Teams;
 
 /// <summary>
-/// Measures the partitions of teams every second, and polls the other brokers for theirs (decision 0101). It wakes no
-/// Raft group, needs no metadata leader, and does nothing in a cluster without teams. Thread-safe.
+/// Measures the partitions of teams every second, and polls the other brokers for theirs
+/// (docs/design/access-control.md). It wakes no Raft group, needs no metadata leader, and does nothing in a cluster
+/// without teams. Thread-safe.
 /// </summary>
 internal sealed partial class TeamUsage : IDisposable
 {

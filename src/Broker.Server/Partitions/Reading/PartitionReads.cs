@@ -13,11 +13,12 @@ namespace Broker.Server.Partitions.Reading;
 // - A replica that knows of no leader serves only facts that are committed and so final: records below its high
 //   watermark, the log start, and a timestamp lookup that finds such a record. It never reports the log end, because
 //   other replicas may have committed more. This applies only if it was the last leader or none can be elected
-//   (decision 0004), and if its term matches the client's epoch. Only the last survivor's fetches show an end.
-// - A follower serves consumers in its rack (KIP-392, decision 0021) the records below its high watermark. Beyond that,
-//   the consumer waits or gets OffsetNotAvailable, never OffsetOutOfRange.
+//   (docs/design/client-failover.md), and if its term matches the client's epoch. Only the last survivor's fetches show
+//   an end.
+// - A follower serves consumers in its rack (KIP-392, docs/design/storage.md) the records below its high watermark.
+//   Beyond that, the consumer waits or gets OffsetNotAvailable, never OffsetOutOfRange.
 // - A recent leader serves consumers without leader hints (KIP-951) as such a follower would, whatever epoch they know
-//   (decision 0025).
+//   (docs/design/client-failover.md).
 // - Any other replica returns NotLeader.
 
 /// <summary>The read side of a partition: epoch fencing, fetches and offset lookups. Any thread.</summary>

@@ -5,8 +5,9 @@ using Broker.Storage;
 namespace Broker.Server.Partitions.Remote;
 
 /// <summary>
-/// What a partition has in remote storage (decision 0044). Each change is a log entry with the whole manifest, which
-/// stays small because its older entries move to pages. The frame or checkpoint around it has the checksum.
+/// What a partition has in remote storage (docs/design/object-storage.md). Each change is a log entry with the whole
+/// manifest, which stays small because its older entries move to pages. The frame or checkpoint around it has the
+/// checksum.
 /// </summary>
 internal sealed record RemoteManifest
 {

@@ -4,8 +4,9 @@ using Broker.Protocol.Records;
 namespace Broker.Server.Partitions.Transactions;
 
 /// <summary>
-/// Finds the aborted transactions of a read without the <see cref="TransactionIndex"/> (decision 0034). It uses the
-/// batches that were read, so the result fits them even if compaction has changed the log since. Not thread-safe.
+/// Finds the aborted transactions of a read without the <see cref="TransactionIndex"/> (docs/design/runtime.md). It
+/// uses the batches that were read, so the result fits them even if compaction has changed the log since. Not
+/// thread-safe.
 /// </summary>
 internal sealed class AbortScan
 {

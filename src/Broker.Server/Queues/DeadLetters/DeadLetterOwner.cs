@@ -18,7 +18,7 @@ internal static class DeadLetterOwner
     /// <summary>For a queue that is created on first use, whose user needs no ACLs on its dead letters.</summary>
     public static CallContext AsBroker(in CallContext call) => call with { ActsAsBroker = true, IsAuthorized = true };
 
-    /// <summary>Whether the broker copies these dead letters as itself (decision 0102).</summary>
+    /// <summary>Whether the broker copies these dead letters as itself (docs/design/access-control.md).</summary>
     /// <param name="source">Null for any topic but the group's own.</param>
     public static bool IsExempt(string group, string? source, string target, ClusterImage image, Authorizer authorizer)
     {

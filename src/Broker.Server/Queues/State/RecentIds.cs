@@ -8,9 +8,10 @@ internal readonly record struct IdentifiedRecord(long Offset, UInt128 Id, long T
 }
 
 /// <summary>
-/// The message ids within a group's deduplication window. Each leader derives them from the log (decision 0126). Time
-/// is the largest timestamp so far, so the time of writing counts, also in a backlog. One timestamp in the future stops
-/// that time, so a repeat's own timestamp must be within the window too. Not thread-safe.
+/// The message ids within a group's deduplication window. Each leader derives them from the log
+/// (docs/design/queue-engine.md). Time is the largest timestamp so far, so the time of writing counts, also in a
+/// backlog. One timestamp in the future stops that time, so a repeat's own timestamp must be within the window too. Not
+/// thread-safe.
 /// </summary>
 internal sealed class RecentIds
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Recovery.Rollbacks;
 
 /// <summary>
-/// Compares this broker's <see cref="HistoryTable"/> with those of its peers (decision 0086). Thread-safe.
+/// Compares this broker's <see cref="HistoryTable"/> with those of its peers (docs/design/durability.md). Thread-safe.
 /// </summary>
 /// <param name="incarnation">See <see cref="DirectoryHistory.Incarnation"/>.</param>
 /// <param name="rolledBack">

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Recovery.Rollbacks;
 
 /// <summary>
-/// Keeps a broker from voting with a data directory that was restored from an older snapshot (decision 0086). It
-/// records the directory's progress, shares it with the peers, and stores theirs.
+/// Keeps a broker from voting with a data directory that was restored from an older snapshot
+/// (docs/design/durability.md). It records the directory's progress, shares it with the peers, and stores theirs.
 /// </summary>
 internal sealed partial class RollbackGuard
 {

@@ -3,8 +3,8 @@ using Broker.Metadata;
 namespace Broker.Server.Services.Configs;
 
 /// <summary>
-/// Exposes a broker's draining flag (decision 0010) as a config. The flag is cluster metadata, not a setting of that
-/// broker, so any broker can describe it.
+/// Exposes a broker's draining flag (docs/design/replication.md) as a config. The flag is cluster metadata, not a
+/// setting of that broker, so any broker can describe it.
 /// </summary>
 internal static class DrainingConfig
 {

@@ -3,7 +3,9 @@ using Broker.Server.Transactions.Rules;
 
 namespace Broker.Server.Transactions.Eviction;
 
-/// <summary>Chooses the transactional ids to delete before they expire (decision 0107). Pure functions.</summary>
+/// <summary>
+/// Chooses the transactional ids to delete before they expire (docs/design/coordinators.md). Pure functions.
+/// </summary>
 internal static class EvictionPlan
 {
     private const int KeptCheckpoints = 10;

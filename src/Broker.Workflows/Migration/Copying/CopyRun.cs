@@ -5,8 +5,9 @@ using Broker.Workflows.Migration.Records;
 namespace Broker.Workflows.Migration.Copying;
 
 /// <summary>
-/// Follows the source until its topics are cut over (decision 0155). This loop checks the partitions, and a
-/// <see cref="CopyLane"/> for each broker of the source moves the batches. The target's logs are the only progress.
+/// Follows the source until its topics are cut over (docs/design/administration.md). This loop checks the partitions,
+/// and a <see cref="CopyLane"/> for each broker of the source moves the batches. The target's logs are the only
+/// progress.
 /// </summary>
 internal sealed class CopyRun(ClusterPair clusters, BrokerClient fetcher, CopyThrottle throttle, TopicRoster roster)
 {

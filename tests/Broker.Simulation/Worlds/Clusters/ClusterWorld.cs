@@ -306,7 +306,7 @@ internal sealed class ClusterWorld : World
            select $"a partition of {topic.Name} on {string.Join(',', partition.Replicas)}",
     ];
 
-    // The simulator tore a survivor's tail, so the lost broker may hold the only copy (decision 0026).
+    // The simulator tore a survivor's tail, so the lost broker may hold the only copy (docs/design/durability.md).
     private bool NeedsEveryVoter(PartitionId id) =>
         ReplicasOf(id).Select(Seat).Any(seat => !seat.IsLost && Tears!.Excuses(id, seat.Id, seat.Lives));
 

@@ -5,7 +5,7 @@ namespace Broker.Simulation.Worlds.Clusters;
 
 /// <summary>
 /// Tracks the segments that the simulated disks have torn. Only such a tear excuses a partition for waiting for a lost
-/// broker (decision 0026). What brokers send can end the excuse, but never create one.
+/// broker (docs/design/durability.md). What brokers send can end the excuse, but never create one.
 /// </summary>
 internal sealed class TornTails(Func<long> now)
 {

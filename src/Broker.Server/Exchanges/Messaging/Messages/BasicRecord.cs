@@ -13,9 +13,10 @@ using Broker.Server.Routing;
 namespace Broker.Server.Exchanges.Messaging.Messages;
 
 /// <summary>
-/// Stores a message as a record (decision 0106). The body is the value. Other protocols see the properties as text
-/// headers, and a last header keeps them byte for byte: a version, flags, the exchange and the routing key with one
-/// byte of length each, the hidden keys with four, the property list, and with a user-id a signature (decision 0119).
+/// Stores a message as a record (docs/design/other-protocols.md). The body is the value. Other protocols see the
+/// properties as text headers, and a last header keeps them byte for byte: a version, flags, the exchange and the
+/// routing key with one byte of length each, the hidden keys with four, the property list, and with a user-id a
+/// signature (docs/design/access-control.md).
 /// </summary>
 internal static class BasicRecord
 {

@@ -6,7 +6,9 @@ using Broker.Server.Routing;
 
 namespace Broker.Server.Exchanges.Messaging.Messages;
 
-/// <summary>A message in the queue of a delayed exchange, where it expires when it is due (decision 0126).</summary>
+/// <summary>
+/// A message in the queue of a delayed exchange, where it expires when it is due (docs/design/other-protocols.md).
+/// </summary>
 internal static class DelayedMessage
 {
     /// <summary>The milliseconds from the record's timestamp until the message is due.</summary>
