@@ -14,6 +14,13 @@ internal sealed class RequestAccount(RequestMemory memory, Action abort)
     /// <summary>Bytes of requests that are being received or handled.</summary>
     internal long Held => Volatile.Read(ref _held);
 
+    /// <summary>The part of <see cref="Held"/> that it got by overtaking a large request.</summary>
+    internal long Overtaking
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The bytes that it is waiting for; 0 if it is not waiting.</summary>
     internal int Wanted { get; set; }
 

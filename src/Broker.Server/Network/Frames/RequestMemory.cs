@@ -9,6 +9,8 @@ namespace Broker.Server.Network.Frames;
 /// <para>For fairness, a quarter is reserved for connections that hold no memory, and they are served first, so that
 /// connections with requests in flight cannot starve them. While any connection waits, one that has reserved memory for
 /// a frame and sends it too slowly is closed.</para>
+/// <para>That takes a second or two for each large request that stalls. Ordinary requests therefore overtake a waiting
+/// large one, in a further sixteenth of the budget. The large one does not need that part, and so cannot starve.</para>
 /// </summary>
 internal sealed class RequestMemory : Deadline
 {
@@ -31,6 +33,9 @@ internal sealed class RequestMemory : Deadline
     private readonly Queue<RequestAccount> _holders = new();
     private readonly List<RequestAccount> _accounts = [];
     private long _used;
+
+    /// <summary>The bytes of the requests that have overtaken, which <see cref="_used"/> does not include.</summary>
+    private long _overtaking;
     private bool _isWatching;
     private bool _isRetrying;
 
@@ -46,7 +51,10 @@ internal sealed class RequestMemory : Deadline
     public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     /// <summary>Bytes in use; for metrics.</summary>
-    public long Used => Volatile.Read(ref _used);
+    public long Used => Volatile.Read(ref _used) + Volatile.Read(ref _overtaking);
+
+    /// <summary>A request above this size is large. One connection may overtake with so many bytes.</summary>
+    private long OrdinaryBytes => _capacity / 64;
 
     internal bool TryTake(RequestAccount account, int bytes)
     {
@@ -77,6 +85,9 @@ internal sealed class RequestMemory : Deadline
                 return true;
             }
 
+            if (TryOvertake(account, bytes))
+                return true;
+
             account.Wanted = bytes;
             queue.Enqueue(account);
             Watch();
@@ -87,6 +98,16 @@ internal sealed class RequestMemory : Deadline
     internal void Give(RequestAccount account, int bytes)
     {
         account.Hold(-bytes);
+        if (account.Overtaking > 0)
+        {
+            lock (_gate)
+            {
+                int returned = (int)Math.Min(bytes, account.Overtaking);
+                (account.Overtaking, bytes) = (account.Overtaking - returned, bytes - returned);
+                Interlocked.Add(ref _overtaking, -returned);
+            }
+        }
+
         Interlocked.Add(ref _used, -bytes);
         if (!Volatile.Read(ref _hasWaiters))
             return;
@@ -166,7 +187,7 @@ internal sealed class RequestMemory : Deadline
         do
         {
             // A request larger than the whole budget is admitted alone.
-            used = Used;
+            used = Volatile.Read(ref _used);
             if (used + bytes > limit && !(used == 0 && isNewcomer))
                 return false;
             if (!Pressure.TryAdmit(ClientProtocol.Kafka, (long)Copies * bytes))
@@ -174,12 +195,34 @@ internal sealed class RequestMemory : Deadline
         }
         while (Interlocked.CompareExchange(ref _used, used + bytes, used) != used);
 
+        BeginFrame(account, bytes);
+        return true;
+    }
+
+    private bool TryOvertake(RequestAccount account, int bytes)
+    {
+        if (!(_newcomers.TryPeek(out RequestAccount? first) || _holders.TryPeek(out first))
+            || first.Wanted <= OrdinaryBytes
+            || account.Overtaking + bytes > OrdinaryBytes
+            || _overtaking + bytes > Pressure.Scale(_capacity / 16)
+            || !Pressure.TryAdmit(ClientProtocol.Kafka, (long)Copies * bytes))
+        {
+            return false;
+        }
+
+        account.Overtaking += bytes;
+        Interlocked.Add(ref _overtaking, bytes);
+        BeginFrame(account, bytes);
+        return true;
+    }
+
+    private static void BeginFrame(RequestAccount account, int bytes)
+    {
         account.Hold(bytes);
 
         // The next check may come at once, so the connection passes that one without having sent anything.
         account.ReceivedAtLastLook = account.Received - LeastReceived;
         account.IsReceiving = true;
-        return true;
     }
 
     private void Serve()

@@ -144,5 +144,38 @@ public sealed class RequestMemoryTests : IDisposable
         Assert.True(await large);
     }
 
+    [Fact]
+    public async Task Ordinary_requests_overtake_stalled_large_ones()
+    {
+        Task<bool>[] large = [.. Enumerable.Range(0, 6).Select(i => Account($"large-{i}").TakeAsync(500).AsTask())];
+        RequestAccount writer = Account("writer");
+        for (int i = 0; i < 100; i++)
+        {
+            Assert.True(writer.TakeAsync(7).AsTask().IsCompleted && writer.TakeAsync(7).AsTask().IsCompleted);
+            Assert.Equal(1014, _memory.Used);
+            writer.Give(7);
+            writer.Give(7);
+        }
+
+        Assert.True(await large[0] && await large[1]);
+        Assert.DoesNotContain(large[2..], each => each.IsCompleted);
+        Assert.Equal(1000, _memory.Used);
+    }
+
+    [Fact]
+    public async Task Overtaking_requests_are_limited_and_do_not_delay_a_large_one()
+    {
+        RequestAccount first = Account("first"), greedy = Account("greedy");
+        Assert.True(await first.TakeAsync(1000));
+        Task<bool> large = Account("large").TakeAsync(3000).AsTask();
+        Assert.True(greedy.TakeAsync(15).AsTask().IsCompleted);
+        Assert.False(greedy.TakeAsync(1).AsTask().IsCompleted);
+        Assert.Equal(3, Enumerable.Range(0, 9).Count(i => Account($"{i}").TakeAsync(15).AsTask().IsCompleted));
+
+        first.Give(1000);
+        Assert.True(await large);
+        Assert.Equal(3060, _memory.Used);
+    }
+
     private RequestAccount Account(string name) => new(_memory, () => _evicted.Add(name));
 }
