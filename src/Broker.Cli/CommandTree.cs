@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Commands.Apps;
 using Broker.Cli.Commands.Backups;
@@ -23,32 +24,36 @@ using Broker.Cli.Commands.Subjects;
 using Broker.Cli.Commands.Teams;
 using Broker.Cli.Commands.Topics;
 using Broker.Cli.Commands.Transactions;
+using Broker.Cli.Help;
 
 namespace Broker.Cli;
 
-/// <summary>All commands of the executable.</summary>
+/// <summary>All commands of the executable, by task.</summary>
 internal static class CommandTree
 {
-    public static RootCommand Create() => new(
-        "A distributed message broker that speaks the Kafka wire protocol, and its command-line tools.")
+    public static RootCommand Create()
     {
-        new ServeCommand(),
+        RootCommand root = new(
+            "A distributed message broker that speaks the Kafka wire protocol, and its command-line tools.");
+        HelpSection[] sections =
+        [
+            new("Everyday commands", Everyday()),
+            new("Routing, schemas and transactions", Messaging()),
+            new("Test failover and speed", Testing()),
+            new("Deploy and operate", Operations()),
+            new("Access and limits", Access()),
+            new("Backup and recovery", Recovery()),
+            new("Diagnostics and help", Support()),
+        ];
+        foreach (Command command in sections.SelectMany(section => section.Commands))
+            root.Subcommands.Add(command);
+        root.Options.OfType<HelpOption>().Single().Action = new HelpPrinter(sections);
+        return root;
+    }
+
+    private static Command[] Everyday() =>
+    [
         new DevCommand(),
-        DeployCommand.Group(),
-        new RecoverCommand(),
-        new RestoreCommand(),
-        new Command("backup", "Create, list, verify, pin and delete backup points")
-        {
-            new CreateBackupCommand(),
-            new ListBackupsCommand(),
-            new VerifyBackupCommand(),
-            new PinBackupCommand(pins: true),
-            new PinBackupCommand(pins: false),
-            new PruneBackupsCommand(),
-        },
-        SiteCommand.Group(),
-        new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
-        new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
         new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")
         {
             new CreateTopicCommand(),
@@ -63,12 +68,9 @@ internal static class CommandTree
             new ListRestoresCommand(),
             new AcceptStateLossCommand(),
         },
-        new ExportCommand(),
-        new ApplyCommand(),
-        MigrateCommand.Group(),
         new ProduceCommand(),
         new ConsumeCommand(),
-        new TraceCommand(),
+        new QueueCommand(),
         new Command("group", "List, describe and delete consumer groups, show their lag, and reset offsets")
         {
             new ListGroupsCommand(),
@@ -78,22 +80,36 @@ internal static class CommandTree
             new DeleteOffsetsCommand(),
             new ConfigureGroupCommand(),
         },
+        new TraceCommand(),
+        new ApplyCommand(),
+        new ExportCommand(),
+    ];
+
+    private static Command[] Messaging() =>
+    [
+        ExchangeCommands.Exchange(),
+        ExchangeCommands.VirtualHost(),
+        ExchangeCommands.Policy(),
+        SchemaCommand.Group(),
         new Command("transaction", "List, describe and abort transactions, and find hanging ones")
         {
             new ListTransactionsCommand(),
             new DescribeTransactionCommand(),
             new AbortTransactionCommand(),
         },
-        new QueueCommand(),
-        ExchangeCommands.Exchange(),
-        ExchangeCommands.VirtualHost(),
-        ExchangeCommands.Policy(),
-        new Command("connection", "List and close the connections of Kafka, AMQP and HTTP clients")
-        {
-            new ListConnectionsCommand(),
-            new CloseConnectionCommand(),
-        },
-        SchemaCommand.Group(),
+    ];
+
+    private static Command[] Testing() =>
+    [
+        new ChaosCommand(),
+        PerfCommand.Group(),
+    ];
+
+    private static Command[] Operations() =>
+    [
+        DeployCommand.Group(),
+        new ServeCommand(),
+        new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
         new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
         {
             new ClusterStatusCommand(),
@@ -113,9 +129,16 @@ internal static class CommandTree
             new FeaturesCommand(),
             new FinalizeCommand(),
         },
-        PerfCommand.Group(),
-        new ChaosCommand(),
-        new Command("tls", "Create certificates") { new CreateCertificatesCommand() },
+        new Command("connection", "List and close the connections of Kafka, AMQP and HTTP clients")
+        {
+            new ListConnectionsCommand(),
+            new CloseConnectionCommand(),
+        },
+        MigrateCommand.Group(),
+    ];
+
+    private static Command[] Access() =>
+    [
         new Command("app", "Onboard applications, and rotate their passwords")
         {
             new AddAppCommand(),
@@ -148,6 +171,28 @@ internal static class CommandTree
             new ChangeProtectionCommand(adds: true),
             new ChangeProtectionCommand(adds: false),
         },
+        new Command("tls", "Create certificates") { new CreateCertificatesCommand() },
+    ];
+
+    private static Command[] Recovery() =>
+    [
+        new Command("backup", "Create, list, verify, pin and delete backup points")
+        {
+            new CreateBackupCommand(),
+            new ListBackupsCommand(),
+            new VerifyBackupCommand(),
+            new PinBackupCommand(pins: true),
+            new PinBackupCommand(pins: false),
+            new PruneBackupsCommand(),
+        },
+        new RestoreCommand(),
+        new RecoverCommand(),
+        SiteCommand.Group(),
+        new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
+    ];
+
+    private static Command[] Support() =>
+    [
         new RunbookCommand(),
         new Command("debug", "Collect diagnostics") { new DebugBundleCommand() },
         new Command("log", "Inspect the data directories of stopped brokers")
@@ -155,5 +200,6 @@ internal static class CommandTree
             new DumpLogCommand(),
             new VerifyLogCommand(),
         },
-    };
+        new CompletionCommand(),
+    ];
 }

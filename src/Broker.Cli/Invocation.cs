@@ -1,8 +1,10 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using System.Net;
 using Broker.Cli.Commands;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Migration;
+using Broker.Cli.Help;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.SchemaRegistry;
@@ -30,8 +32,7 @@ internal static class Invocation
     {
         using var console = new Utf8Console();
 
-        // The parser would replace an argument such as @alice with the content of that file, of any size.
-        ParseResult parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        ParseResult parsed = CommandLine.Parse(root, args);
 
         // Help and chaos reports have their own layout, and show no text of other users.
         InvocationConfiguration configuration = new()
@@ -49,7 +50,10 @@ internal static class Invocation
             LineWriter.Install();
         try
         {
-            if (parsed.Errors.Count == 0 && parsed.Action == parsed.CommandResult.Command.Action)
+            bool runs = parsed.Errors.Count == 0 && parsed.Action == parsed.CommandResult.Command.Action;
+            if ((runs || parsed.Action is ParseErrorAction) && KafkaSpellings.HintFor(parsed) is { } hint)
+                throw new UsageException(hint);
+            if (runs)
                 CommandLineChecks.Validate(parsed, args);
             int code = await parsed.InvokeAsync(configuration);
             return parsed.Errors.Count > 0 ? Misused : code;

@@ -19,7 +19,7 @@ public sealed class AuditTests(CliFixture cli)
     /// <summary>These read, start their own brokers, or write files that belong to no cluster.</summary>
     private const string ChangeNoCluster =
         "^(serve|dev|chaos .*|config check|backup verify|log (dump|verify)|tls create|schema .*"
-        + "|deploy (prepare|install)|runbook)$";
+        + "|deploy (prepare|install)|runbook|completion)$";
 
     /// <summary><see cref="Commands.Sites.SiteCommandTests"/> checks the audit of these.</summary>
     private const string OfSites = "^site (status|rescue|switch|cancel|failover|rejoin)$";

@@ -29,7 +29,7 @@ public sealed class CliFixture : IAsyncLifetime
     public TestCluster Cluster { get; private set; } = null!;
 
     /// <summary>The suite starts thousands of commands, which the native executable runs far more cheaply.</summary>
-    private static string Executable => Environment.GetEnvironmentVariable("BROKER_EXECUTABLE") is { Length: > 0 } path
+    public static string Executable => Environment.GetEnvironmentVariable("BROKER_EXECUTABLE") is { Length: > 0 } path
         ? path
         : Path.Combine(AppContext.BaseDirectory, "broker");
 

@@ -18,9 +18,9 @@ public sealed class DryRunTests(CliFixture cli) : IDisposable
     [
         "acl list", "app describe", "backup list", "backup verify", "chaos check", "cluster balancer preview",
         "cluster balancer status", "cluster can-stop", "cluster features", "cluster health", "cluster raft",
-        "cluster reassignments", "cluster status", "cluster voters list", "config check", "connection list",
-        "debug bundle", "deploy status", "exchange describe", "exchange list", "export", "group describe",
-        "group list", "log dump",
+        "cluster reassignments", "cluster status", "cluster voters list", "completion", "config check",
+        "connection list", "debug bundle", "deploy status", "exchange describe", "exchange list", "export",
+        "group describe", "group list", "log dump",
         "log verify", "migrate verify", "policy explain", "policy list", "protection list", "queue describe",
         "queue list", "queue peek", "quota list", "runbook", "schema check", "schema get", "schema list",
         "site rescue", "site status", "team list", "topic describe", "topic list", "topic restores", "trace",

@@ -11,6 +11,7 @@ public sealed class FormatOptionTests(CliFixture cli) : IDisposable
 {
     private static readonly (string Command, string Reason)[] WithoutFormat =
     [
+        ("completion", "prints a shell script"),
         ("dev", "runs until it is stopped, and prints only a banner and logs"),
         ("serve", "runs until it is stopped, and prints only logs"),
     ];

@@ -23,8 +23,8 @@ internal static class CommandPage
         """
         # Commands
 
-        `broker COMMAND --help` prints the same, and `broker --version` prints the version.
-        [Command line](cli.md) has examples, conventions and exit codes.
+        `broker help COMMAND` prints the same with examples, and `broker --version` prints the version.
+        [Command line](cli.md) has the conventions and exit codes.
         """,
         Table(
             ["command", "purpose"],

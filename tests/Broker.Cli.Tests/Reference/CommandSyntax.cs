@@ -26,7 +26,7 @@ internal static class CommandSyntax
 
     public static IEnumerable<string> ErrorsOf(RootCommand root, string[] arguments)
     {
-        ParseResult parsed = root.Parse(arguments);
+        ParseResult parsed = CommandLine.Parse(root, arguments);
         try
         {
             if (parsed.Errors.Count == 0)
