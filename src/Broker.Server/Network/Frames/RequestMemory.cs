@@ -56,6 +56,9 @@ internal sealed class RequestMemory : Deadline
     /// <summary>A request above this size is large. One connection may overtake with so many bytes.</summary>
     private long OrdinaryBytes => _capacity / 64;
 
+    private bool IsLargeFirst => (_newcomers.TryPeek(out RequestAccount? first) || _holders.TryPeek(out first))
+        && first.Wanted > OrdinaryBytes;
+
     internal bool TryTake(RequestAccount account, int bytes)
     {
         if (account.Place >= 0 && !Volatile.Read(ref _hasWaiters) && TryReserve(account, bytes))
@@ -85,7 +88,7 @@ internal sealed class RequestMemory : Deadline
                 return true;
             }
 
-            if (TryOvertake(account, bytes))
+            if (IsLargeFirst && TryOvertake(account, bytes))
                 return true;
 
             account.Wanted = bytes;
@@ -102,7 +105,8 @@ internal sealed class RequestMemory : Deadline
         {
             lock (_gate)
             {
-                int returned = (int)Math.Min(bytes, account.Overtaking);
+                // The ordinary part goes first, or overlapping requests would keep it from the large one for ever.
+                int returned = (int)Math.Clamp(account.Overtaking - account.Held, 0, bytes);
                 (account.Overtaking, bytes) = (account.Overtaking - returned, bytes - returned);
                 Interlocked.Add(ref _overtaking, -returned);
             }
@@ -201,9 +205,7 @@ internal sealed class RequestMemory : Deadline
 
     private bool TryOvertake(RequestAccount account, int bytes)
     {
-        if (!(_newcomers.TryPeek(out RequestAccount? first) || _holders.TryPeek(out first))
-            || first.Wanted <= OrdinaryBytes
-            || account.Overtaking + bytes > OrdinaryBytes
+        if (account.Overtaking + bytes > OrdinaryBytes
             || _overtaking + bytes > Pressure.Scale(_capacity / 16)
             || !Pressure.TryAdmit(ClientProtocol.Kafka, (long)Copies * bytes))
         {
@@ -234,6 +236,12 @@ internal sealed class RequestMemory : Deadline
         ServeFrom(_newcomers);
         if (_newcomers.Count == 0)
             ServeFrom(_holders);
+        if (IsLargeFirst)
+        {
+            LetOvertake(_newcomers);
+            LetOvertake(_holders);
+        }
+
         Volatile.Write(ref _hasWaiters, _newcomers.Count + _holders.Count > 0);
     }
 
@@ -250,6 +258,18 @@ internal sealed class RequestMemory : Deadline
             }
 
             queue.Dequeue();
+        }
+    }
+
+    private void LetOvertake(Queue<RequestAccount> queue)
+    {
+        for (int left = queue.Count; left > 0; left--)
+        {
+            RequestAccount account = queue.Dequeue();
+            if (account.Wanted > 0 && TryOvertake(account, account.Wanted))
+                account.EndWait(isGranted: true);
+            else
+                queue.Enqueue(account);
         }
     }
 

@@ -177,5 +177,36 @@ public sealed class RequestMemoryTests : IDisposable
         Assert.Equal(3060, _memory.Used);
     }
 
+    [Fact]
+    public async Task A_writer_whose_requests_overlap_does_not_starve_a_large_one()
+    {
+        RequestAccount writer = Account("writer");
+        Assert.True(await writer.TakeAsync(7));
+        Task<bool> large = Account("large").TakeAsync(3000).AsTask();
+        Assert.True(writer.TakeAsync(7).AsTask().IsCompleted);
+
+        writer.Give(7);
+
+        Assert.Equal(3007, _memory.Used);
+        Assert.True(await large);
+    }
+
+    [Fact]
+    public async Task A_waiting_request_overtakes_once_its_connection_has_released_an_earlier_one()
+    {
+        RequestAccount writer = Account("writer");
+        Assert.True(await Account("stalled").TakeAsync(1000));
+        Task<bool> large = Account("large").TakeAsync(500).AsTask();
+        Assert.True(writer.TakeAsync(15).AsTask().IsCompleted);
+        Task<bool> next = writer.TakeAsync(14).AsTask();
+        Assert.False(next.IsCompleted);
+
+        writer.Give(15);
+
+        Assert.Equal(1014, _memory.Used);
+        Assert.True(await next);
+        Assert.False(large.IsCompleted);
+    }
+
     private RequestAccount Account(string name) => new(_memory, () => _evicted.Add(name));
 }
