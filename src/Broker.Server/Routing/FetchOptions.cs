@@ -51,7 +51,7 @@ internal sealed record FetchResult(IReadOnlyList<IncomingRecord> Records, RouteE
     /// <summary>For reads: whether every position is at the end of its partition.</summary>
     public bool IsCaughtUp { get; init; }
 
-    /// <summary>For reads: the partitions without a reachable leader, in ascending order.</summary>
+    /// <summary>The partitions without a reachable leader, in ascending order.</summary>
     public IReadOnlyList<int> Unavailable { get; init; } = [];
 
     /// <summary>For receives: how long timed locks last.</summary>

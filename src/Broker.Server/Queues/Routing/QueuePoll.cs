@@ -109,7 +109,7 @@ internal sealed class QueuePoll(
     }
 
     protected override FetchResult Complete(FetchResult result) =>
-        result with { LockDuration = TimeSpan.FromMilliseconds(_lockDurationMs) };
+        result with { LockDuration = TimeSpan.FromMilliseconds(_lockDurationMs), Unavailable = [.. Unavailable] };
 
     /// <summary>If this call fails, the locks end with the leader's term, the lane or their duration.</summary>
     /// <param name="hasFailed">

@@ -351,7 +351,7 @@ internal sealed class QueueService(
             call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
         using IDisposable? watch = round.AclVersion is null ? null : authorizer.Watch(call, wait.Wake);
         ITimer? standby = null;
-        long searchEnd = deadlines.After(limits.MaxWait + SearchTimeout);
+        long? searchEnd = null;
         SetCredit(parts, limits.MaxRecords, wait);
         try
         {
@@ -385,7 +385,9 @@ internal sealed class QueueService(
                         part.Share!.Store.Partition?.Watch(wait);
                 }
 
+                // The wait also ends early, for a request that is queued behind this one.
                 bool isLast = wait.IsOver;
+                searchEnd ??= isLast ? deadlines.After(SearchTimeout) : null;
                 bool isBusy = (isLast || limits.MinBytes <= 1 || await HasEnoughAsync(parts, limits))
                     && await AcquireAsync(parts, round.Rotation, limits);
                 if ((isLast && !(isBusy && deadlines.Now < searchEnd)) || round.Parts.Exists(IsUrgent))

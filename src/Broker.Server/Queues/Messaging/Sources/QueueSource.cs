@@ -1,3 +1,4 @@
+using Broker.Protocol;
 using Broker.Server.Routing;
 
 namespace Broker.Server.Queues.Messaging.Sources;
@@ -11,7 +12,10 @@ internal sealed class QueueSource(ICallerSession caller, Destination topic, stri
     {
         options = options with { Selector = selector };
         FetchResult result = await CallAsync(() => caller.ReceiveAsync(topic, group, options, stop));
-        return new(result.Records, result.Records.Count == 0, result.Error);
+        RouteError? partial = result is { Records: [], Unavailable: [var partition, ..] }
+            ? new(ErrorCode.LeaderNotAvailable, $"Partition {partition} has no reachable leader.")
+            : null;
+        return new(result.Records, result.Records.Count == 0, result.Error ?? partial);
     }
 
     public override Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
