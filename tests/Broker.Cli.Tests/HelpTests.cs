@@ -65,6 +65,7 @@ public sealed class HelpTests(CliFixture cli)
     [InlineData("topic --list --bootstrap-server a:1", "as in: broker topic list")]
     [InlineData("group --reset-offsets --group g", "as in: broker group reset")]
     [InlineData("group reset g --topic t --to earliest --execute", "leave it out")]
+    [InlineData("apply cluster.yaml --execute", "use --yes")]
     [InlineData("produce t --producer.config a.properties", "use --profile FILE")]
     public async Task A_spelling_of_another_tool_gets_a_hint(string line, string hint)
     {
@@ -84,8 +85,9 @@ public sealed class HelpTests(CliFixture cli)
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs Bash");
         string script = (await cli.RunAsync("completion", "bash")).Success()
             + "COMP_LINE=$1 COMP_POINT=${#1} COMP_WORDS=(\"$0\"); _broker; echo \"${COMPREPLY[*]}\"";
-        using Process bash = Process.Start(
-            new ProcessStartInfo("bash", ["-c", script, CliFixture.Executable, line]) { RedirectStandardOutput = true })!;
+        ProcessStartInfo start = new("bash", ["-c", script, CliFixture.Executable, line]);
+        start.RedirectStandardOutput = true;
+        using Process bash = Process.Start(start)!;
 
         string output = await bash.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         Assert.Equal(expected, output.Trim());

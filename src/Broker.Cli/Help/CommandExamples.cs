@@ -34,16 +34,16 @@ internal static class CommandExamples
         broker queue configure jobs --config share.retry.backoff.ms=5000
         broker queue peek jobs --count 5
         broker queue purge jobs --dry-run
-        broker queue trim jobs
-        broker queue release jobs --held-for 30m
-        broker queue redrive jobs
+        broker queue trim jobs --dry-run
+        broker queue release jobs --held-for 30m --dry-run
+        broker queue redrive jobs --dry-run
         broker queue reset jobs --topic jobs --to earliest --dry-run
         broker queue delete jobs --dry-run
         broker group list
         broker group describe billing
         broker group reset billing --topic orders --to 2h --dry-run
-        broker group delete billing
-        broker group delete-offsets billing --topic old-orders
+        broker group delete billing --dry-run
+        broker group delete-offsets billing --topic old-orders --dry-run
         broker group configure billing --config consumer.session.timeout.ms=50000
         broker trace order-17 --from 2h
         broker apply cluster.yaml --dry-run
@@ -54,8 +54,8 @@ internal static class CommandExamples
         broker exchange publish events --key order.new --body hello
         broker exchange list --rates
         broker exchange describe events
-        broker exchange unbind events --queue billing --key 'order.*'
-        broker exchange delete events
+        broker exchange unbind events --queue billing --key 'order.*' --dry-run
+        broker exchange delete events --dry-run
         broker vhost create shop
         broker vhost list
         broker vhost describe shop
@@ -63,20 +63,20 @@ internal static class CommandExamples
         broker policy set dead-letters --pattern '^orders' --apply-to queues --set dead-letter-exchange=parked
         broker policy list
         broker policy explain orders.new
-        broker policy delete dead-letters
+        broker policy delete dead-letters --dry-run
         broker schema register orders-value order.avsc
         broker schema check orders-value order.avsc
         broker schema list
         broker schema get orders-value --version 1
         broker schema configure orders-value --compatibility full_transitive
-        broker schema delete orders-value --version 1
+        broker schema delete orders-value --version 1 --dry-run
         broker schema import --from http://registry:8081
         broker transaction list --hanging
         broker transaction describe billing-1
         broker transaction abort billing-1 --dry-run
         broker chaos run --time 5m
         broker chaos exec --input orders --output invoices -- ./service
-        broker chaos verify --profile prod
+        broker chaos verify --profile staging
         broker chaos check report/history.jsonl
         broker perf produce load --partitions 12 --duration 30s
         broker perf consume load --consumers 3
@@ -84,7 +84,7 @@ internal static class CommandExamples
         broker deploy prepare prod broker-1 broker-2 broker-3
         broker deploy install broker-1
         broker deploy status prod
-        broker deploy restart --profile prod -- ssh {host} sudo systemctl restart broker
+        broker deploy restart --profile prod --dry-run -- ssh {host} sudo systemctl restart broker
         broker serve --config broker.json
         broker config check --config broker.json
         broker cluster health
@@ -105,11 +105,11 @@ internal static class CommandExamples
         broker cluster maintenance 2
         broker cluster maintenance 2 --off
         broker cluster voters list
-        broker cluster voters add 4
-        broker cluster voters remove 1
-        broker cluster voters replace 1 4
-        broker cluster unregister 1
-        broker cluster config --config max.connections=20000
+        broker cluster voters add 4 --dry-run
+        broker cluster voters remove 1 --dry-run
+        broker cluster voters replace 1 4 --dry-run
+        broker cluster unregister 1 --dry-run
+        broker cluster config --config max.connections=20000 --dry-run
         broker cluster log-level --set Broker.Groups=DEBUG
         broker cluster features
         broker cluster finalize --dry-run
@@ -118,20 +118,20 @@ internal static class CommandExamples
         broker migrate plan --from kafka1:9092
         broker migrate copy --from kafka1:9092
         broker migrate verify --from kafka1:9092
-        broker migrate cutover --from kafka1:9092
+        broker migrate cutover --from kafka1:9092 --dry-run
         broker migrate cancel --dry-run
-        broker migrate offsets --from kafka1:9092
-        broker migrate messages --from amqp://admin@rabbit:5672/shop --from-api http://rabbit:15672
+        broker migrate offsets --from kafka1:9092 --dry-run
+        broker migrate messages --from amqp://admin@rabbit:5672/shop --from-api http://rabbit:15672 --dry-run
         broker app add billing --read orders
         broker app describe billing
         broker app rotate billing
-        broker app remove billing
+        broker app remove billing --dry-run
         broker user set alice
         broker user list
-        broker user delete alice
+        broker user delete alice --dry-run
         broker acl add --principal User:alice --consumer --topic orders --group billing
         broker acl list --topic orders
-        broker acl remove --principal User:alice --consumer --topic orders --group billing
+        broker acl remove --principal User:alice --consumer --topic orders --group billing --dry-run
         broker quota set --for-user alice producer_byte_rate=1048576
         broker quota list
         broker quota delete --for-user alice producer_byte_rate
@@ -140,7 +140,7 @@ internal static class CommandExamples
         broker team remove billing.
         broker protection add billing. --prefixed
         broker protection list
-        broker protection remove billing. --prefixed
+        broker protection remove billing. --prefixed --dry-run
         broker tls create certificates --broker broker-1 --broker broker-2 --broker broker-3
         broker backup create
         broker backup list

@@ -57,6 +57,8 @@ internal static class KafkaSpellings
             return $"use the command, as in: {CommandExamples.Of(subcommand).First()}";
         if (command.Arguments.Any(each => each.Name == name))
             return $"give the {name} as an argument, as in: {CommandExamples.Of(command).First()}";
+        if (option == "--execute" && command.Options.Any(each => each is { Name: "--yes", Hidden: false }))
+            return "use --yes";
         if (option == "--execute" && command.Options.Any(each => each.Name == "--dry-run"))
             return "leave it out, or use --dry-run to change nothing";
         return Options.FirstOrDefault(each => each.Kafka == option).Replacement is { } replacement
