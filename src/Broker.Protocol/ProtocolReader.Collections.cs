@@ -32,6 +32,19 @@ internal ref partial struct ProtocolReader
         if (leastSize >= sizeof(int) && (_elementsLeft -= count) < 0)
             Fail("too many elements");
         list ??= [];
+        if (Sink is IPartSink<T> sink && count > 0)
+        {
+            T part = list.Next();
+            for (int i = 0; i < count; i++)
+            {
+                part.Read(ref this, version);
+                sink.Take(part);
+            }
+
+            list.Clear();
+            return list;
+        }
+
         for (int i = 0; i < count; i++)
             list.Next().Read(ref this, version);
         return list;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 
@@ -34,6 +35,9 @@ internal ref partial struct ProtocolReader
         _end = frame.Length;
         _elementsLeft = maxElements;
     }
+
+    /// <summary>Takes the items of each type for which it is an <see cref="IPartSink{T}"/>.</summary>
+    public object? Sink { get; init; }
 
     public readonly int Position => _position;
 
@@ -146,14 +150,19 @@ internal ref partial struct ProtocolReader
         return (int)lengthPlusOne - 1;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int length)
     {
         if (length > _end - _position)
-            Fail($"{length} bytes expected, {Remaining} left");
+            FailShort(length);
         ReadOnlySpan<byte> taken = _bytes.Slice(_position, length);
         _position += length;
         return taken;
     }
+
+    // Separate, because the code that formats the message would slow down the read of every field.
+    [DoesNotReturn]
+    private readonly void FailShort(int length) => Fail($"{length} bytes expected, {Remaining} left");
 
     [DoesNotReturn]
     private readonly void Fail(string what) =>

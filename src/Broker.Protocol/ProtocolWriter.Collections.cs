@@ -87,6 +87,12 @@ internal sealed partial class ProtocolWriter
             return;
         }
 
+        if (!list.Interleaved.IsEmpty)
+        {
+            WriteInterleaved(list, version, flexible);
+            return;
+        }
+
         WriteCount(list.Count, flexible);
         foreach (T item in list)
             item.Write(this, version);
@@ -127,6 +133,20 @@ internal sealed partial class ProtocolWriter
         foreach (ArraySegment<byte> piece in parts.Pieces)
             Splice(piece);
         _sharedBytes += parts.Length - parts.NewBytes - ((parts.Pieces.Length + 1L) * SegmentBytes);
+    }
+
+    private void WriteInterleaved<T>(RecycledList<T> list, short version, bool flexible)
+        where T : class, IMessagePart, new()
+    {
+        WriteCount(list.Interleaved.Length, flexible);
+        int next = 0;
+        foreach (byte[]? encoded in list.Interleaved.Span)
+        {
+            if (encoded is null)
+                list[next++].Write(this, version);
+            else
+                encoded.CopyTo(Take(encoded.Length));
+        }
     }
 
     private void WriteByteLength(int length, bool flexible)

@@ -18,6 +18,12 @@ internal sealed class RecycledList<T> : IReadOnlyList<T>
     /// <summary>If set, it is written in place of the items.</summary>
     internal EncodedParts? Encoded { get; set; }
 
+    /// <summary>
+    /// Unless it is empty, the list as it is written: an item that is encoded already, or null for the next of the
+    /// list's own items.
+    /// </summary>
+    internal ReadOnlyMemory<byte[]?> Interleaved { get; set; }
+
     public T this[int index] =>
         (uint)index < (uint)Count ? _items[index]! : throw new ArgumentOutOfRangeException(nameof(index));
 
@@ -40,7 +46,7 @@ internal sealed class RecycledList<T> : IReadOnlyList<T>
     {
         if (_items.Length > MaxKept)
             Array.Resize(ref _items, MaxKept);
-        (Count, Encoded) = (0, null);
+        (Count, Encoded, Interleaved) = (0, null, default);
     }
 
     public Enumerator GetEnumerator() => new(this);
