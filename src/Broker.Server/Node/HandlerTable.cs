@@ -76,8 +76,8 @@ internal static class HandlerTable
             MaxPartitions = services.Options.Resources.FetchSessionPartitions,
         };
         var refresh = new RefreshErrors(services.Cluster, services.Time);
-        var hints = new LeaderHints(services.Finder, services.Cluster.Self, services.Time);
-        return new FetchHandler(services.FetchService, sessions, services.Finder, hints, shutdown, refresh, limits);
+        var encoding = new FetchEncoding(new LeaderHints(services.Finder, services.Cluster.Self, services.Time));
+        return new FetchHandler(services.FetchService, sessions, services.Finder, encoding, shutdown, refresh, limits);
     }
 
     private static ApiHandler[] OfQueues(NodeServices services, ControlledShutdown shutdown)

@@ -17,9 +17,14 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
     public Authorizer Authorizer => authorizer;
 
     /// <summary>Authorizes and finds a topic. A denied name gets the same error whether or not it exists.</summary>
-    public ErrorCode FindTopic(in CallContext call, AclOperation operation, TopicRef wanted, out TopicImage? topic)
+    public ErrorCode FindTopic(in CallContext call, AclOperation operation, TopicRef wanted, out TopicImage? topic) =>
+        FindTopic(call, operation, wanted, cluster.Image, out topic);
+
+    /// <summary>Likewise, in a given image.</summary>
+    public ErrorCode FindTopic(
+        in CallContext call, AclOperation operation, TopicRef wanted, ClusterImage image, out TopicImage? topic)
     {
-        topic = wanted.In(cluster.Image);
+        topic = wanted.In(image);
         if ((wanted.Name ?? topic?.Name) is not { } name || !authorizer.Denies(call, operation, Resource.Topic(name)))
             return topic is null ? wanted.UnknownCode : ErrorCode.None;
 

@@ -54,6 +54,20 @@ internal sealed class FakePartition(PartitionId id) : IPartition
         }
     }
 
+    /// <summary>The first offset of an open transaction, at which read_committed stops.</summary>
+    public Offset? FirstOpen
+    {
+        get;
+        set
+        {
+            field = value;
+            Become(ReadFault);
+        }
+    }
+
+    /// <summary>Whether an old leader epoch is fenced, and only a read with a last epoch can diverge.</summary>
+    public bool ChecksEpoch { get; set; }
+
     /// <summary>Runs after each read, before its caller sees the result.</summary>
     public Action? AfterRead { get; set; }
 
@@ -153,10 +167,15 @@ internal sealed class FakePartition(PartitionId id) : IPartition
             Reads++;
             Read = position;
             var end = new Offset(_entries.Count);
-            if (ReadFault != PartitionFault.None)
-                return new FetchOutcome(ReadFault, new Offset(-1), new Offset(-1), new Offset(-1), null);
+            bool isFenced = ChecksEpoch && position.CurrentEpoch.Value >= 0 && position.CurrentEpoch < Leader.Epoch;
+            PartitionFault fault = isFenced && ReadFault != PartitionFault.NotLeader
+                ? PartitionFault.FencedEpoch
+                : ReadFault;
+            if (fault != PartitionFault.None)
+                return new FetchOutcome(fault, new Offset(-1), new Offset(-1), new Offset(-1), null);
 
-            for (long at = position.Offset.Value; at < _entries.Count; at++)
+            Offset stable = FirstOpen ?? end;
+            for (long at = position.Offset.Value; at < (position.ReadCommitted ? stable : end).Value; at++)
             {
                 LogEntry entry = _entries[(int)at];
                 if (into.Bytes + entry.Payload.Length > maxBytes && !(atLeastOne && into.Entries == 0))
@@ -165,7 +184,8 @@ internal sealed class FakePartition(PartitionId id) : IPartition
                 into.AddPayload(entry);
             }
 
-            return new FetchOutcome(PartitionFault.None, end, end, LogStart, Diverging);
+            EpochEnd? diverging = ChecksEpoch && position.LastFetchedEpoch.Value < 0 ? null : Diverging;
+            return new FetchOutcome(PartitionFault.None, end, stable, LogStart, diverging);
         }
     }
 

@@ -40,7 +40,8 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
             if (_listed == Listed.Nothing)
             {
                 reserved = memory.Reserve(bytes, Api.Key);
-                elements = Read(context, context.Frame.Memory, exchange.Request).Elements;
+                exchange.Kept = RentSink();
+                elements = Read(context, context.Frame.Memory, exchange.Request, exchange.Kept).Elements;
                 reserved += memory.Reserve(elements * MessageMemory.ElementBytes, Api.Key);
             }
             else
@@ -97,6 +98,12 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
         }
     }
 
+    /// <summary>
+    /// An <see cref="IPartSink{T}"/> for the request's lists, which the handler then finds in the exchange's
+    /// <c>Kept</c>. Not for listings.
+    /// </summary>
+    protected virtual IDisposable? RentSink() => null;
+
     /// <summary>Called before the frame is released, to copy the request's byte fields that are still needed.</summary>
     protected virtual void TakeBytes(TRequest request)
     {
@@ -107,9 +114,9 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
 
     /// <summary>Decodes the request, and counts the strings and structs in its arrays, and the numbers.</summary>
     private static (long Elements, long Numbers) Read(
-        in RequestContext context, ReadOnlyMemory<byte> frame, TRequest request)
+        in RequestContext context, ReadOnlyMemory<byte> frame, TRequest request, object? sink = null)
     {
-        var reader = new ProtocolReader(frame, context.Buffers.Names, context.Buffers.Memory.MaxElements);
+        ProtocolReader reader = new(frame, context.Buffers.Names, context.Buffers.Memory.MaxElements) { Sink = sink };
         RequestHeader.Read(ref reader);
         request.Read(ref reader, context.Version);
         int elements = context.Buffers.Memory.MaxElements - reader.ElementsLeft;

@@ -22,14 +22,21 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     private readonly ConcurrentQueue<FetchSession> _removed = [];
 
     /// <summary>The most partitions in all sessions together.</summary>
-    public int MaxPartitions { get; init; } = int.MaxValue;
+    public int MaxPartitions { get; init => Implicit.Capacity = field = value; } = int.MaxValue;
+
+    /// <summary>They take no slots, and only the partitions that the other sessions leave free.</summary>
+    public ImplicitSessionCache Implicit { get; } = new();
 
     /// <summary>Whether that many more partitions fit. Evicts unused sessions to make them fit.</summary>
     public bool Fits(int partitions)
     {
         bool fits;
         lock (_gate)
+        {
             fits = TryMakeFit(partitions);
+            LimitImplicit();
+        }
+
         CloseRemoved();
         return fits;
     }
@@ -54,6 +61,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         {
             if ((_sessions.Count < slots || TryEvict(round.Count)) && TryMakeFit(round.Count))
                 id = Add(round, byId, user);
+            LimitImplicit();
         }
 
         CloseRemoved();
@@ -69,6 +77,7 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         {
             if (_byId.TryGetValue(id, out FetchSession? session) && session.Owner == user)
                 Remove(session);
+            LimitImplicit();
         }
 
         CloseRemoved();
@@ -86,9 +95,13 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
         return id;
     }
 
+    private long CountPartitions() => _sessions.Sum(static session => (long)session.Count);
+
+    private void LimitImplicit() => Implicit.Capacity = MaxPartitions - CountPartitions();
+
     private bool TryMakeFit(int partitions)
     {
-        long total = partitions + _sessions.Sum(static session => (long)session.Count);
+        long total = partitions + CountPartitions();
         while (total > MaxPartitions && LeastRecentlyUsed() is { } oldest && IsOver(oldest.UsedAt))
         {
             total -= oldest.Count;
@@ -135,5 +148,6 @@ internal sealed class FetchSessionCache(int slots, TimeSpan patience, TimeProvid
     {
         while (_removed.TryDequeue(out FetchSession? session))
             session.Close();
+        Implicit.Trim();
     }
 }

@@ -59,6 +59,9 @@ internal sealed class FetchPart(MemoryBudget budget)
     public bool IsCaughtUp => Error == ErrorCode.None && Slices.Bytes == 0 && !IsFull && MaxBytes > 0
         && Outcome is { Fault: PartitionFault.None, Diverging: null, IsRemote: false };
 
+    /// <summary>Whether the last read's result holds until its session's watch fires.</summary>
+    public bool MayBecomeQuiet => IsWatched && IsCaughtUp;
+
     /// <summary>The error code to return for the partition.</summary>
     public ErrorCode Code => Error != ErrorCode.None ? Error : FaultCode.OfRead(Outcome.Fault);
 

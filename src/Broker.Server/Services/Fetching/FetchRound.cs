@@ -14,6 +14,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     /// <summary>A response counts as full after this many reads whose first batch did not fit in it.</summary>
     private const int MaxWastedReads = 8;
 
+    private static readonly Comparer<FetchPart> ByTurn =
+        Comparer<FetchPart>.Create(static (left, right) => left.Remembered!.Turn.CompareTo(right.Remembered!.Turn));
+
     private readonly List<FetchPart> _parts = [];
 
     /// <summary>The parts kept for reuse.</summary>
@@ -27,6 +30,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
 
     /// <summary>The authorizer's version when the parts were last authorized.</summary>
     public object? AclVersion { get; set; }
+
+    /// <summary>If set, parts are located in this image, also those that are added during a wait.</summary>
+    public ImageVersion? PinnedImage { get; set; }
 
     /// <summary>Whether its session has further partitions, which this broker leads and which have no news.</summary>
     public bool OmitsQuiet { get; set; }
@@ -100,6 +106,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         return isDecided || ((counted >= enough || !canGrow) && (total > 0 || mayBeEmpty) && !AwaitsDownload);
     }
 
+    /// <summary>Puts the parts of a session in the order of their turns.</summary>
+    public void SortByTurn() => _parts.Sort(0, Count, ByTurn);
+
     /// <summary>Whether any partition has this error code.</summary>
     public bool Has(ErrorCode code)
     {
@@ -143,7 +152,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         for (int i = 0; i < Count; i++)
             _parts[i].Clear();
 
-        (Count, AclVersion, OmitsQuiet) = (0, null, false);
+        (Count, AclVersion, PinnedImage, OmitsQuiet) = (0, null, null, false);
         pool.Return(this);
     }
 

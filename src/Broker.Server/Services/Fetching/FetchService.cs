@@ -32,17 +32,26 @@ internal sealed class FetchService(
     /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
     public event Action<string, long>? Fetched;
 
+    public ImageVersion CurrentImage
+    {
+        get
+        {
+            ClusterImage image = cluster.Image;
+            return _image is { } known && ReferenceEquals(known.Image, image) ? known : _image = new(image, new());
+        }
+    }
+
     public FetchRound Rent() => _rounds.Rent();
 
     /// <summary>Call it before <see cref="Locate"/>, so that a concurrent change shows in the next result.</summary>
-    public FetchConditions ConditionsOf(in CallContext call, bool readCommitted, string rack)
+    public FetchConditions ConditionsOf(in CallContext call, FetchRound round, bool readCommitted, string rack)
     {
-        ClusterImage image = cluster.Image;
-        if (_image is not { } known || !ReferenceEquals(known.Image, image))
-            _image = known = new(image, new object());
-        bool mayRedirect = _selector.Heeds(rack) && !_selector.IsNear(rack);
-        return new(known.Version, finder.Authorizer.Version, call.Principal, call.Address, readCommitted, mayRedirect);
+        object metadata = (round.PinnedImage ?? CurrentImage).Version;
+        return new(metadata, finder.Authorizer.Version, call.Principal, call.Address, readCommitted, MayRedirect(rack));
     }
+
+    /// <summary>Whether a consumer in this rack may be sent to another replica.</summary>
+    public bool MayRedirect(string rack) => _selector.Heeds(rack) && !_selector.IsNear(rack);
 
     /// <summary>
     /// Whether the part's replica is still the hosted one, and leads. What a follower may serve also changes with time.
@@ -57,6 +66,7 @@ internal sealed class FetchService(
     {
         if (from == 0)
             round.AclVersion = finder.Authorizer.Version;
+        ClusterImage image = round.PinnedImage?.Image ?? cluster.Image;
         TopicImage? topic = null;
         ErrorCode error = ErrorCode.None;
         for (int i = from; i < round.Count; i++)
@@ -64,7 +74,10 @@ internal sealed class FetchService(
             FetchPart part = round[i];
             FetchKey key = part.Key;
             if (i == from || !key.IsOfSameTopic(round[i - 1].Key))
-                error = finder.FindTopic(call, AclOperation.Read, TopicRef.Of(key.Name, key.Topic, byId), out topic);
+            {
+                var wanted = TopicRef.Of(key.Name, key.Topic, byId);
+                error = finder.FindTopic(call, AclOperation.Read, wanted, image, out topic);
+            }
 
             IPartition? partition = null;
             part.Error = topic is null ? error : finder.Find(topic, part.Index, out partition);
@@ -203,6 +216,4 @@ internal sealed class FetchService(
                 part.Preferred = _selector.Choose(part.Topic!, part.Index, part.Partition, rack, listener);
         }
     }
-
-    private sealed record ImageVersion(ClusterImage Image, object Version);
 }

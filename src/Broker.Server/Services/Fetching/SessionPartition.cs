@@ -24,11 +24,14 @@ internal sealed class SessionPartition(FetchKey key, ActivePartitions active) : 
     /// <summary>Whether the next fetch reads it. Otherwise <see cref="Watched"/> is set.</summary>
     public bool IsActive { get; set; }
 
-    /// <summary>The current request lists it, as a consumer does after each response with its records.</summary>
+    /// <summary>The current request gives it a new position, as after each response with its records.</summary>
     public bool IsListed { get; set; }
 
     /// <summary>The replica that will wake it, or null.</summary>
     public IPartition? Watched { get; set; }
+
+    /// <summary>In an implicit session: its encoded result, which is repeated while it is quiet.</summary>
+    public byte[]? Response { get; set; }
 
     public FetchPosition Position { get; private set; }
 
