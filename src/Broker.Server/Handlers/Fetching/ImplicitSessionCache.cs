@@ -38,17 +38,20 @@ internal sealed class ImplicitSessionCache
     /// </summary>
     public ImplicitSession? TryBegin(ClientSession connection, ListedPartitions request, short version)
     {
-        if (request.All.Length < MinPartitions)
-            return null;
-
-        long units = UnitsOf(request);
-        Entry? entry = _byConnection.TryGetValue(connection, out Entry? known) ? known : TryAdd(connection, units);
+        (long units, bool isWorthwhile) = (UnitsOf(request), request.All.Length >= MinPartitions);
+        Entry? entry = _byConnection.TryGetValue(connection, out Entry? known) ? known
+            : isWorthwhile ? TryAdd(connection, units)
+            : null;
         if (entry is null || !entry.Session.TryBegin())
             return null;
 
         // A session's collections keep their capacity, so one that has shrunk a lot is replaced.
-        if (units >= entry.Units / 4 && TryCharge(entry, units) && entry.Session.TryTake(request, version))
+        if (isWorthwhile && units >= entry.Units / 4 && TryCharge(entry, units)
+            && entry.Session.TryTake(request, version))
+        {
             return entry.Session;
+        }
+
         Close(entry);
         return null;
     }

@@ -136,6 +136,9 @@ public sealed class ImplicitSessionTests : IDisposable
         await FetchAsync(Next(0, count: 10));
         await FetchAsync(Next(0, count: 10));
         Assert.Equal(2 * 10, _cache.Implicit.Used);
+
+        await FetchAsync(Next(0, count: 4));
+        Assert.Equal((0, 0), (_cache.Implicit.Used, Waiters));
     }
 
     [Fact]
