@@ -53,17 +53,22 @@ internal sealed record AccessRules
         Since(earlier, Credentials, change => change.Credentials?.Items ?? []);
 
     /// <summary>The ACLs whose pattern has exactly this name, of any resource type.</summary>
-    public IEnumerable<AclBinding> AclsNamed(string name)
+    public IEnumerable<AclBinding> AclsNamed(string name) =>
+        Enum.GetValues<AclResourceType>().SelectMany(type => AclsNamed(type, name));
+
+    public IEnumerable<AclBinding> AclsNamed(AclResourceType type, string name) =>
+        AclsStartingWith(type, name).TakeWhile(acl => acl.ResourceName.Length == name.Length);
+
+    /// <summary>The ACLs of one resource type whose pattern's name starts with a text, in order.</summary>
+    public IEnumerable<AclBinding> AclsStartingWith(AclResourceType type, string start)
     {
-        foreach (AclResourceType type in Enum.GetValues<AclResourceType>())
+        // No pattern type has the number 0, so the search gives the place of the first such ACL.
+        for (int i = ~Acls.IndexOf(new("", default, type, start) { PatternType = 0 });
+            i < Acls.Count && Acls[i] is var acl && acl.ResourceType == type
+                && acl.ResourceName.StartsWith(start, StringComparison.Ordinal);
+            i++)
         {
-            // No pattern type has the number 0, so the search gives the place of the first such ACL.
-            for (int i = ~Acls.IndexOf(new("", default, type, name) { PatternType = 0 });
-                i < Acls.Count && Acls[i] is var acl && (acl.ResourceType, acl.ResourceName) == (type, name);
-                i++)
-            {
-                yield return acl;
-            }
+            yield return acl;
         }
     }
 

@@ -53,6 +53,9 @@ internal sealed record ExchangeTopology
     /// <summary>The queues of delayed exchanges that do not exist. The same object until that changes.</summary>
     internal ImmutableHashSet<TopicId> OrphanedQueues { get; private init; } = [];
 
+    /// <summary>The queues of all delayed exchanges, including the <see cref="OrphanedQueues"/>.</summary>
+    internal ImmutableHashSet<TopicId> DelayQueueIds { get; private init; } = [];
+
     internal Fallbacks Fallbacks { get; private init; } = Fallbacks.None;
 
     private ImmutableDictionary<string, PolicySet> PoliciesByHost { get; init; } = [];
@@ -219,6 +222,7 @@ internal sealed record ExchangeTopology
             QueuesByName = QueuesByName.Remove((queue.VirtualHost, queue.Name)),
             QueuesById = QueuesById.Remove(id),
             OrphanedQueues = next.OrphanedQueues.Remove(id),
+            DelayQueueIds = next.DelayQueueIds.Remove(id),
             Fallbacks = next.Fallbacks.Replace(queue, null),
         };
     }
@@ -325,6 +329,7 @@ internal sealed record ExchangeTopology
 
     private ExchangeTopology TrackOrphan(QueueDeclaration queue) => !queue.Kind.RoutesWhenDue ? this : this with
     {
+        DelayQueueIds = DelayQueueIds.Add(queue.Id),
         OrphanedQueues = FindExchange(queue.VirtualHost, queue.Settings.DeadLetterExchange!)
             is { Declaration.Type: ExchangeDeclaration.Delayed }
             ? OrphanedQueues.Remove(queue.Id)

@@ -215,8 +215,23 @@ internal sealed record ClusterImage
             : null;
 
     /// <summary>The teams that contain a topic, which need not exist. The shortest prefix is first.</summary>
-    public IEnumerable<Team> TeamsOf(string topic) =>
-        Teams.IsEmpty ? [] : Teams.Values.Where(team => team.Contains(topic));
+    public IEnumerable<Team> TeamsOf(string topic)
+    {
+        if (Teams.IsEmpty)
+            return [];
+
+        // The prefixes of a name are looked up only if they are fewer than the teams.
+        IEnumerable<Team> candidates = Teams.Count <= topic.Length
+            ? Teams.Values
+            : Enumerable.Range(1, topic.Length).Select(end => Teams.GetValueOrDefault(topic[..end])).OfType<Team>();
+        return candidates.Where(team => team.Contains(topic));
+    }
+
+    /// <summary>The names in ordinal order. It costs the same however many other topics exist.</summary>
+    public IEnumerable<string> TopicsStartingWith(string prefix) => Totals.TopicsStartingWith(prefix);
+
+    /// <summary>The names of the topics of a team, which need not exist.</summary>
+    public IEnumerable<string> TopicsOf(Team team) => TopicsStartingWith(team.Prefix).Where(team.Contains);
 
     public bool IsAlive(BrokerId broker) =>
         Brokers.TryGetValue(broker, out BrokerRegistration? found) && found.IsAlive;

@@ -45,6 +45,10 @@ internal sealed record ImageTotals
     /// <summary>Null if no topic was created or given more partitions since the totals were last recounted.</summary>
     internal TopicChange? LastTopicChange { get; private init; }
 
+    /// <summary>The topic names again, because a sorted dictionary cannot be read from a given key.</summary>
+    private ImmutableSortedSet<string> SortedNames { get; init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     private ImmutableDictionary<string, int> PartitionsByTeam { get; init; } = ImmutableDictionary<string, int>.Empty;
 
     /// <summary>
@@ -54,6 +58,18 @@ internal sealed record ImageTotals
         ReferenceEquals(Names, earlier.Names) && Partitions == earlier.Partitions;
 
     internal int PartitionsOf(Team team) => PartitionsByTeam.GetValueOrDefault(team.Prefix);
+
+    /// <inheritdoc cref="ClusterImage.TopicsStartingWith"/>
+    internal IEnumerable<string> TopicsStartingWith(string prefix)
+    {
+        int first = SortedNames.IndexOf(prefix);
+        for (int i = first < 0 ? ~first : first;
+            i < SortedNames.Count && SortedNames[i] is var name && name.StartsWith(prefix, StringComparison.Ordinal);
+            i++)
+        {
+            yield return name;
+        }
+    }
 
     internal static ImageTotals Of(ClusterImage image) => image.GroupConfigs.Aggregate(
         image.Topics.Values.Aggregate(
@@ -72,7 +88,8 @@ internal sealed record ImageTotals
                 Add(grown.Partitions.Skip(added.First), 1).AddTo(after.TeamsOf(grown.Name), added.Partitions.Length)
                     .Note(grown.Name),
             TeamSet { Team: var team } when !before.Teams.ContainsKey(team.Prefix) => AddTo(
-                [team], after.Topics.Values.Where(each => team.Contains(each.Name)).Sum(each => each.Partitions.Count)),
+                [team],
+                TopicsStartingWith(team.Prefix).Where(team.Contains).Sum(each => after.Topics[each].Partitions.Count)),
             TeamRemoved removed => this with { PartitionsByTeam = PartitionsByTeam.Remove(removed.Prefix) },
             PartitionsReassigned moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
             ReassignmentsFinished moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
@@ -126,7 +143,9 @@ internal sealed record ImageTotals
     {
         ImageTotals sum = AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs))
             .AddTo(image.TeamsOf(topic.Name), sign * topic.Partitions.Count);
-        return sum with { Names = sign > 0 ? Names.Add(topic.Name) : Names.Remove(topic.Name) };
+        return sign > 0
+            ? sum with { Names = Names.Add(topic.Name), SortedNames = SortedNames.Add(topic.Name) }
+            : sum with { Names = Names.Remove(topic.Name), SortedNames = SortedNames.Remove(topic.Name) };
     }
 
     private ImageTotals AddTo(IEnumerable<Team> teams, int partitions)

@@ -63,14 +63,25 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
             .Union(senders.Where(at => image.FindQueue(at) is not null).SelectMany(at => CoveringName(image, at)));
     }
 
+    /// <summary>The topics that a protection covers or would cover: the inverse of <see cref="Covering"/>.</summary>
+    public static IEnumerable<string> CoveredBy(ClusterImage image, ProtectionChanged protection)
+    {
+        image = image with { Protections = None.Apply(protection) };
+        string[] named = [.. TopicsNamedBy(image, protection)];
+        IEnumerable<string?> reached = named
+            .Select(each => image.ConfigsOfGroup(each).GetValueOrDefault(ShareConfigTable.DeadLetterTopic))
+            .Concat(image.Topology.DelayQueueIds.Select(id => image.FindTopic(id)?.Name));
+        return named.Union(reached.OfType<string>())
+            .Where(topic => image.FindTopic(topic) is not null && Covering(image, topic).Any());
+    }
+
     /// <summary>The topics that a protection would cover only as dead-letter topics, by config or by name.</summary>
     public static IEnumerable<string> DeadLettersUnder(ClusterImage image, ProtectionChanged protection)
     {
         image = image with { Protections = None.Apply(protection) };
         IEnumerable<string> configured =
-            from queue in image.ReplicatedQueues
-            where OfName(image, queue.Name).Any() && queue.DeadLetterTopic is { } target
-                && Extending(image, queue.Name, target) is not []
+            from queue in TopicsNamedBy(image, protection).Select(image.FindQueue).OfType<QueueImage>()
+            where queue.DeadLetterTopic is { } target && Extending(image, queue.Name, target) is not []
             select queue.DeadLetterTopic;
         return image.GroupOf(protection.Name) is { DefaultDeadLetters.Name: var namesake } named
             && named.DeadLetterTopic != namesake && OfName(image, namesake).Any()
@@ -147,6 +158,18 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
         { IsProtected: true } => this with { Names = Names.Add(change.Name) },
         _ => this with { Names = Names.Remove(change.Name) },
     };
+
+    /// <summary>The inverse of <see cref="OfName"/>, for an image that has only this protection.</summary>
+    private static IEnumerable<string> TopicsNamedBy(ClusterImage image, ProtectionChanged protection)
+    {
+        string name = protection.Name;
+        IEnumerable<string> candidates = protection.IsPrefix ? image.TopicsStartingWith(name) : (
+            from host in image.Topology.Hosts
+            where name.StartsWith(host.Value, StringComparison.Ordinal)
+            select image.Topology.FindDeclared(host.Key, name[host.Value.Length..])?.Topic)
+            .OfType<string>().Union([name, name + QueueConfigs.DeadLetterSuffix]);
+        return candidates.Where(topic => image.FindTopic(topic) is not null && OfName(image, topic).Any());
+    }
 
     /// <summary>No protection covers such a topic, because deleting it cancels the restore.</summary>
     private static bool IsRestoring(ClusterImage image, string topic) =>

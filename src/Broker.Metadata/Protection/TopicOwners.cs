@@ -22,9 +22,9 @@ internal static class TopicOwners
     private static string[] WithMembers(ClusterImage image, string[] owners) =>
     [
         .. owners,
-        .. from acl in image.Access.Acls
-           where acl is { ResourceType: AclResourceType.User, Permission: AclPermission.Allow }
-           where owners.Contains(acl.ResourceName)
+        .. from owner in owners
+           from acl in image.Access.AclsNamed(AclResourceType.User, owner)
+           where acl.Permission == AclPermission.Allow
            select acl.Principal,
     ];
 
@@ -32,9 +32,13 @@ internal static class TopicOwners
     private static string[] OwnersOf(ClusterImage image, string topic)
     {
         QueueDeclaration? declared = image.FindQueue(topic)?.Declaration;
-        ILookup<AclPermission, AclBinding> acls = image.Access.Acls
+        string host = image.Topology.HostOf(topic);
+        ILookup<AclPermission, AclBinding> acls = Enumerable.Range(0, topic.Length + 1).Select(end => topic[..end])
+            .Append(AclBinding.Wildcard).Append(AclBinding.VirtualHostPrefix + host)
+            .SelectMany(name => image.Access.AclsNamed(AclResourceType.Topic, name))
+            .Concat(declared is null ? [] : image.Access.AclsStartingWith(AclResourceType.Topic, AmqpAclName.Prefix))
             .Where(acl => acl.Operation is AclOperation.All or AclOperation.Alter or AclOperation.Delete)
-            .Where(acl => acl.ResourceType == AclResourceType.Topic && Matches(acl))
+            .Where(Matches)
             .ToLookup(acl => acl.Permission);
         return
         [
@@ -49,8 +53,8 @@ internal static class TopicOwners
                 && (acl.PatternType == AclPatternType.Prefixed
                     ? name.StartsWith(named.Name, StringComparison.Ordinal)
                     : name == named.Name),
-            var host when host.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
-                image.Topology.HostOf(topic) == host[AclBinding.VirtualHostPrefix.Length..],
+            var ofHost when ofHost.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
+                host == ofHost[AclBinding.VirtualHostPrefix.Length..],
             var prefix when acl.PatternType == AclPatternType.Prefixed =>
                 topic.StartsWith(prefix, StringComparison.Ordinal),
             var literal => literal == topic || literal == AclBinding.Wildcard,

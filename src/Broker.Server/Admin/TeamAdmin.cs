@@ -23,7 +23,7 @@ internal sealed class TeamAdmin(
         bool seesAll = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
         Team[] visible =
         [
-            .. image.Teams.Values.Where(team => seesAll || image.Topics.Keys.Where(team.Contains).Prepend(team.Prefix)
+            .. image.Teams.Values.Where(team => seesAll || image.TopicsOf(team).Prepend(team.Prefix)
                 .Any(topic => authorizer.CanSeeTopic(call, topic))),
         ];
         if (visible is [])

@@ -17,12 +17,12 @@ internal static class ProtectionRights
     public static bool OwnsPrefix(this Authorizer authorizer, CallContext call, ClusterImage image, string prefix)
     {
         IEnumerable<string> prefixes = NameOwner.AllOf(image).Select(owner => owner.Prefix).Append(prefix).Concat(
-            from acl in image.Access.Acls
-            where acl is { ResourceType: AclResourceType.Topic, PatternType: AclPatternType.Prefixed }
+            from acl in image.Access.AclsStartingWith(AclResourceType.Topic, prefix)
+            where acl.PatternType == AclPatternType.Prefixed
             select acl.ResourceName);
         return prefixes.Where(IsWithin)
                 .All(each => authorizer.AllowsAll(call, AclOperation.Alter, Resource.Topic(each)))
-            && image.Topics.Keys.Where(IsWithin)
+            && image.TopicsStartingWith(prefix)
                 .All(topic => authorizer.Allows(call, AclOperation.Alter, Resource.Topic(topic)));
 
         bool IsWithin(string name) => name.StartsWith(prefix, StringComparison.Ordinal);

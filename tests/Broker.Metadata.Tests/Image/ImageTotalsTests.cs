@@ -33,6 +33,7 @@ public sealed class ImageTotalsTests
     private static void AssertRecounted(ClusterImage image)
     {
         Assert.Same(image.Totals, image.Totals);
+        Assert.Equal(image.Topics.Keys, image.TopicsStartingWith(""));
         Assert.Equal(Describe(ImageTotals.Of(image)), Describe(image.Totals));
     }
 

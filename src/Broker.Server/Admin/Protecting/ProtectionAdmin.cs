@@ -56,7 +56,6 @@ internal sealed class ProtectionAdmin(
         Plan plan = ProtectedNames.Change(image, protection with { IsProtected = isProtected });
         if (plan.Refusal is { } refusal)
             throw new AdminException(refusal);
-        ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
         bool mayExtend = !isAdministrator && isProtected && plan.Records.Count > 0;
         AdminException.ThrowIfFailed(mayExtend ? DenialOfDeadLetters(call, image, protection) : null);
         if (!request.ValidateOnly)
@@ -73,7 +72,7 @@ internal sealed class ProtectionAdmin(
             ? null
             : authorizer.ProtectionsOf(call, image, name).FirstOrDefault(each => each != protection);
         return new(
-            plan.Records.Count > 0, CoveredIn(alone)[protection].Count(),
+            plan.Records.Count > 0, ProtectedNames.CoveredBy(image, protection).Count(),
             other is null ? null : new(other.Name, other.IsPrefix));
     }
 

@@ -67,11 +67,11 @@ internal sealed partial class TeamUsage : IDisposable
     /// <param name="teams">The bytes of a team that does not exist include only topics of other teams.</param>
     public TeamStatus[] Describe(IEnumerable<Team> teams)
     {
-        TopicImage[]? all = null;
+        ClusterImage image = _cluster.Image;
         return
         [
             .. from team in teams
-               let topics = Array.FindAll(all ??= [.. _cluster.Image.Topics.Values], each => team.Contains(each.Name))
+               let topics = image.TopicsOf(team).Select(name => image.Topics[name]).ToArray()
                select new TeamStatus(
                    new(team.Prefix)
                    {
