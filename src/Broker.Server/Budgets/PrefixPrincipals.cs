@@ -10,6 +10,13 @@ internal sealed class PrefixPrincipals(IEnumerable<AclBinding> acls, AclResource
 {
     private readonly Lazy<(Dictionary<string, string> ByPrefix, int[] Lengths)> _index = new(() => Build(acls, type));
 
+    /// <summary>Whether the ACL lets one principal create state under a prefix. No other affects the result.</summary>
+    public static bool Attributes(AclBinding acl, AclResourceType type) =>
+        acl is { PatternType: AclPatternType.Prefixed, Permission: AclPermission.Allow, Principal: not "User:*" }
+        && acl.ResourceType == type
+        && (acl.Operation is AclOperation.All or AclOperation.Create
+            || acl.Operation == (type == AclResourceType.Group ? AclOperation.Read : AclOperation.Write));
+
     /// <summary>The principal of the longest matching prefix, or null. A shared prefix stands for itself.</summary>
     public string? Of(string name)
     {
@@ -26,12 +33,9 @@ internal sealed class PrefixPrincipals(IEnumerable<AclBinding> acls, AclResource
 
     private static (Dictionary<string, string>, int[]) Build(IEnumerable<AclBinding> acls, AclResourceType type)
     {
-        AclOperation use = type == AclResourceType.Group ? AclOperation.Read : AclOperation.Write;
         var grants =
             from acl in acls
-            where acl is { PatternType: AclPatternType.Prefixed, Permission: AclPermission.Allow }
-            where acl.ResourceType == type && acl.Principal != "User:*"
-            where acl.Operation == use || acl.Operation is AclOperation.All or AclOperation.Create
+            where Attributes(acl, type)
             group acl.ResourceName by acl.Principal;
 
         // A user with access to many prefixes, such as a deployment tool, must not merge their teams.

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Server.Configuration;
 
@@ -6,7 +7,7 @@ namespace Broker.Server.Budgets;
 /// <summary>A broker's budgets for the state that clients create (docs/reference/limits.md).</summary>
 internal sealed class StateBudgets
 {
-    private IEnumerable<AclBinding>? _acls;
+    private object? _acls;
 
     public StateBudgets(long heapBytes = long.MaxValue, IReadOnlyDictionary<string, long>? configured = null)
     {
@@ -56,20 +57,23 @@ internal sealed class StateBudgets
     public PrefixPrincipals GroupPrincipals { get; private set; } = new([], AclResourceType.Group);
 
     /// <summary>Attributes owners to principals. One caller at a time.</summary>
-    /// <param name="acls">Immutable, and the same object until they change.</param>
-    public void Attribute(IEnumerable<AclBinding> acls)
+    public void Attribute(AccessRules rules)
     {
-        if (ReferenceEquals(acls, _acls))
+        if (ReferenceEquals(rules.Acls, _acls))
             return;
 
-        _acls = acls;
-        TopicPrincipals = Apply(AclResourceType.Topic, Producers, AbortedTransactions, ShareState);
-        GroupPrincipals = Apply(AclResourceType.Group, Groups, Members, SharePartitions);
+        Difference<AclBinding>? change = _acls is null ? null : rules.AclsSince(_acls);
+        _acls = rules.Acls;
+        TopicPrincipals = Apply(AclResourceType.Topic, Producers, AbortedTransactions, ShareState) ?? TopicPrincipals;
+        GroupPrincipals = Apply(AclResourceType.Group, Groups, Members, SharePartitions) ?? GroupPrincipals;
         Apply(AclResourceType.TransactionalId, TransactionalIds, OpenTransactions);
 
-        PrefixPrincipals Apply(AclResourceType type, params StateBudget[] budgets)
+        // A new attribution reads all ACLs and owners again, so the old one stays unless the change concerns it.
+        PrefixPrincipals? Apply(AclResourceType type, params StateBudget[] budgets)
         {
-            var principals = new PrefixPrincipals(acls, type);
+            if (change?.Removed.Concat(change.Added).Any(acl => PrefixPrincipals.Attributes(acl, type)) == false)
+                return null;
+            var principals = new PrefixPrincipals(rules.Acls, type);
             Array.ForEach(budgets, budget => budget.Attribute(principals));
             return principals;
         }

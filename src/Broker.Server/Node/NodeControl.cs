@@ -72,7 +72,7 @@ internal sealed class NodeControl
             };
         Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
         Watch.Changed += () => Budgets.Configure(LiveOptions.At(Watch.Image).BudgetBytes);
-        Watch.Changed += () => Budgets.Attribute(Watch.Image.Access.Acls);
+        Watch.Changed += () => Budgets.Attribute(Watch.Image.Access);
         Func<ClusterImage, BalancerOptions> balancing = image => LiveOptions.At(image).Balancer;
         var disks = new DiskLevels(image => balancing(image).DiskThresholdPercent);
         if (log is IMetadataVoters voters)

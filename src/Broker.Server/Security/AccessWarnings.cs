@@ -26,8 +26,46 @@ internal static class AccessWarnings
     public const string Unmatched = "acl_wildcard";
     public const string Overlap = "prefix_overlap";
 
+    /// <summary>The types of the ACLs that can have a prefix, and the text before it in their stored names.</summary>
+    private static readonly (AclResourceType Type, string Marker)[] Namespaces =
+    [
+        .. Enum.GetValues<AclResourceType>().Select(type => (type, "")),
+        (AclResourceType.Topic, AclBinding.SubjectPrefix),
+        (AclResourceType.Topic, AclBinding.ExchangePrefix),
+    ];
+
     public static IEnumerable<AccessWarning> Find(IReadOnlyCollection<AclBinding> acls, NameOwner[] owners) =>
         FindUnmatched(acls).Concat(FindGrants(acls, owners)).Concat(FindNested(owners));
+
+    /// <summary>
+    /// Includes every warning that new ACLs and owners would cause. Only prefixes that start or extend theirs can
+    /// overlap with them, so it reads no others.
+    /// </summary>
+    public static IEnumerable<AccessWarning> FindAround(ClusterImage image, AclBinding[] acls, NameOwner[] owners)
+    {
+        HashSet<string> prefixes =
+            [.. acls.Select(PrefixOf).OfType<string>().Concat(owners.Select(owner => owner.Prefix)).Except([""])];
+        if (prefixes.Count == 0)
+            return FindUnmatched(acls.Distinct());
+
+        AccessRules rules = image.Access;
+        HashSet<string> starts = [.. prefixes.SelectMany(StartsOf)];
+        IEnumerable<AclBinding> related = Namespaces
+            .SelectMany(at => starts.SelectMany(start => prefixes.Contains(start)
+                ? rules.AclsStartingWith(at.Type, at.Marker + start)
+                : rules.AclsNamed(at.Type, at.Marker + start)))
+            .Where(acl => acl.PatternType == AclPatternType.Prefixed)
+            .Concat(rules.AclsStartingWith(AclResourceType.Topic, AclBinding.VirtualHostPrefix)
+                .Where(acl => PrefixOf(acl) is { } prefix && IsRelated(prefix)));
+        return Find(
+            [.. related.Order(rules.Acls.KeyComparer).Union(acls)],
+            [.. NameOwner.AllOf(image).Where(owner => IsRelated(owner.Prefix)).Union(owners)]);
+
+        bool IsRelated(string prefix) => starts.Contains(prefix)
+            || StartsOf(prefix).TakeWhile(starts.Contains).Any(prefixes.Contains);
+
+        static IEnumerable<string> StartsOf(string text) => Enumerable.Range(1, text.Length).Select(end => text[..end]);
+    }
 
     /// <summary>An earlier release may have stored them.</summary>
     private static IEnumerable<AccessWarning> FindUnmatched(IEnumerable<AclBinding> acls) =>

@@ -37,7 +37,7 @@ public sealed class PrincipalShareTests
     public void Topics_without_a_stored_user_count_by_their_ACLs()
     {
         Limit("replicas", 100 * Entry);
-        _budgets.Attribute(Acls(AclResourceType.Topic));
+        Attribute(Acls(AclResourceType.Topic));
 
         Assert.Equal(100, Fill(name => Create($"red.{name}", null)));
         Assert.Null(Create("blue.first", null));
@@ -75,7 +75,7 @@ public sealed class PrincipalShareTests
     public void State_in_partitions_counts_by_the_principal_of_its_prefix(string kind, AclResourceType type)
     {
         StateBudget budget = Limit(kind, 100 * Entry);
-        _budgets.Attribute(Acls(type));
+        Attribute(Acls(type));
 
         Assert.Equal(100, Fill(name => Add(budget, $"red.{name}")));
         Assert.Contains("User:red", Add(budget, "crimson.other"));
@@ -87,7 +87,7 @@ public sealed class PrincipalShareTests
     {
         StateBudget budget = Limit("groups", 100 * Entry);
         AclBinding[] own = Acls(AclResourceType.Group);
-        _budgets.Attribute([.. own, .. own.Select(acl => acl with { ResourceName = "replies." })]);
+        Attribute([.. own, .. own.Select(acl => acl with { ResourceName = "replies." })]);
 
         Assert.Equal(100, Fill(name => Add(budget, $"replies.{name}")));
         Assert.Null(Add(budget, "blue.first"));
@@ -156,4 +156,7 @@ public sealed class PrincipalShareTests
         _image = _image.Apply(decision.Records, _image.Index + 1);
         return decision.Reply.Topics[0].Refusal?.Message;
     }
+
+    private void Attribute(IEnumerable<AclBinding> acls) =>
+        _budgets.Attribute(AccessRules.Empty.Apply(new AccessChanged([.. acls], [], [])));
 }

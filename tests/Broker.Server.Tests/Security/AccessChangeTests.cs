@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Server.Budgets;
@@ -42,6 +43,9 @@ public sealed class AccessChangeTests
             Assert.Equal(Describe(NewAuthorizer()), Describe(followed));
             Assert.Equal(AccessSizes.All(Rules).Sum(each => each.Bytes), sizes.TotalOf(Rules));
             Assert.Equal(Rules.Acls.Where(acl => acl.ResourceName == "a"), Rules.AclsNamed("a"));
+            _budgets.Attribute(Rules);
+            Assert.Equal(
+                new PrefixPrincipals(Rules.Acls, AclResourceType.Topic).Of("abc"), _budgets.TopicPrincipals.Of("abc"));
         }
 
         static string Describe(Authorizer authorizer) => string.Join(' ', Resources.Select(each => (
@@ -86,6 +90,80 @@ public sealed class AccessChangeTests
 
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
+    }
+
+    [Fact]
+    public void Budgets_attribute_names_again_only_if_a_prefix_of_their_type_is_granted()
+    {
+        AclBinding literal = new("User:alice", All, AclResourceType.Topic, "a");
+        _budgets.Attribute(Rules);
+        (PrefixPrincipals topics, PrefixPrincipals groups) = (_budgets.TopicPrincipals, _budgets.GroupPrincipals);
+
+        Add(literal);
+        Assert.Same(topics, _budgets.TopicPrincipals);
+
+        Add(literal with { PatternType = AclPatternType.Prefixed });
+        Assert.Equal("User:alice", _budgets.TopicPrincipals.Of("abc"));
+        Assert.Same(groups, _budgets.GroupPrincipals);
+
+        void Add(AclBinding acl)
+        {
+            _cluster.Apply(new AccessChanged([acl], [], []));
+            _budgets.Attribute(Rules);
+        }
+    }
+
+    [Fact]
+    public void The_warnings_around_a_change_are_those_that_a_search_of_all_acls_finds()
+    {
+        Array.ForEach(["a", "a.b", "shop"], host => _cluster.Apply(new VirtualHostDeclaration(host)));
+        Array.ForEach(["ab", "a.b.c", "b."], prefix => _cluster.Apply(new TeamSet(new(prefix))));
+        int compared = 0;
+        for (int round = 0; round < 2000; round++)
+        {
+            _cluster.Apply(new AccessChanged([Nested(), Nested()], [.. Rules.Acls.Where(_ => Pick(0, 1, 2) == 0)], []));
+            AclBinding[] acls = Pick<AclBinding[]>([], [Nested()], [Nested(), Nested()]);
+            NameOwner[] owners = Pick<NameOwner[]>([], [new(Pick("a", "a.b.", "abc", "s"), IsHost: Pick(true, false))]);
+            string[] expected = Caused(AccessWarnings.Find(
+                [.. Rules.Acls.Union(acls)], [.. NameOwner.AllOf(_cluster.Image).Union(owners)]));
+
+            Assert.Equal(expected, Caused(AccessWarnings.FindAround(_cluster.Image, acls, owners)));
+            compared += expected.Length;
+
+            string[] Caused(IEnumerable<AccessWarning> all) =>
+            [
+                .. all.Where(each => each.Causes.Intersect([.. acls, .. owners]).Any())
+                    .Select(each => $"{each.Condition}: {each.Text}").Order(StringComparer.Ordinal),
+            ];
+        }
+
+        Assert.InRange(compared, 1000, int.MaxValue);
+
+        AclBinding Nested() => NextAcl() with
+        {
+            ResourceName = Pick("", "", "", "subject:", "exchange:", "vhost:")
+                + Pick("a", "a.", "a.b", "a.b.", "a.b.c.", "abc", "b.", "shop", "shop.x"),
+        };
+    }
+
+    [Fact]
+    public void The_warnings_of_a_new_acl_allocate_at_most_twice_as_much_beside_twenty_times_the_acls()
+    {
+        Allocated(500);
+        long few = Allocated(0);
+
+        Assert.InRange(Allocated(10_000), 1, 2 * few);
+
+        long Allocated(int added)
+        {
+            _cluster.Apply(new AccessChanged([.. Enumerable.Range(0, added).Select(i => Grant($"team-{i}."))], [], []));
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Single(AccessWarnings.FindAround(_cluster.Image, [Grant("team-7.billing.")], []));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+
+        static AclBinding Grant(string prefix) =>
+            new($"User:{prefix}", All, AclResourceType.Topic, prefix) { PatternType = AclPatternType.Prefixed };
     }
 
     private Authorizer NewAuthorizer() => new(

@@ -186,10 +186,8 @@ internal sealed class ChangeReviewer(
     private static ILookup<object, string> WarningsOf(ClusterImage image, ProposedChange[] created)
     {
         object[] subjects = Array.ConvertAll(created, SubjectOf);
-        IEnumerable<AccessWarning> all = created is [] ? [] : AccessWarnings.Find(
-            [.. image.Access.Acls.Union(subjects.OfType<AclBinding>())],
-            [.. NameOwner.AllOf(image).Union(subjects.OfType<NameOwner>())]);
-        return all.SelectMany(each => each.Causes, (each, cause) => (cause, each.Text))
+        return AccessWarnings.FindAround(image, [.. subjects.OfType<AclBinding>()], [.. subjects.OfType<NameOwner>()])
+            .SelectMany(each => each.Causes, (each, cause) => (cause, each.Text))
             .ToLookup(each => each.cause, each => each.Text);
     }
 
