@@ -14,7 +14,8 @@ internal sealed class BrokerHealthCheck(
         HashSet<string> topics;
         try
         {
-            var listed = await client.Admin.ListTopicsAsync(deadline.Token).ConfigureAwait(false);
+            var listed = await client.AdminClient.FindTopicsAsync(handlers.SelectMany(at => at.Topics), deadline.Token)
+                .ConfigureAwait(false);
             topics = [.. listed.Select(topic => topic.Name)];
         }
         catch (Exception e) when (!token.IsCancellationRequested)

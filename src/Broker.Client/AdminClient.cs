@@ -127,9 +127,20 @@ internal sealed class AdminClient : IAdminClient
         TopicPartition partition, Offset? before, bool overridesProtection, CancellationToken token) =>
         _deletion.DeleteAsync(partition, before, overridesProtection, token);
 
-    public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default)
+    public Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(CancellationToken token = default) =>
+        ListAsync(new() { Topics = null, ElectedLeadersOnly = true }, token);
+
+    /// <summary>Those of the topics that exist, and that the caller may describe. It creates none.</summary>
+    internal Task<IReadOnlyList<TopicDescription>> FindTopicsAsync(IEnumerable<string> names, CancellationToken token)
     {
-        MetadataRequest request = new() { Topics = null, ElectedLeadersOnly = true };
+        MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
+        foreach (string name in names.Distinct())
+            request.Topics!.Add().Name = name;
+        return ListAsync(request, token);
+    }
+
+    private async Task<IReadOnlyList<TopicDescription>> ListAsync(MetadataRequest request, CancellationToken token)
+    {
         MetadataResponse response = await AskAnyAsync(request, token).ConfigureAwait(false);
         return
         [
