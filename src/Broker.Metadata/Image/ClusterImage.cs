@@ -223,7 +223,7 @@ internal sealed record ClusterImage
         // The prefixes of a name are looked up only if they are fewer than the teams.
         IEnumerable<Team> candidates = Teams.Count <= topic.Length
             ? Teams.Values
-            : Enumerable.Range(1, topic.Length).Select(end => Teams.GetValueOrDefault(topic[..end])).OfType<Team>();
+            : Enumerable.Range(0, topic.Length + 1).Select(end => Teams.GetValueOrDefault(topic[..end])).OfType<Team>();
         return candidates.Where(team => team.Contains(topic));
     }
 

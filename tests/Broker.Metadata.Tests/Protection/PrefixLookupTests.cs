@@ -55,8 +55,8 @@ public sealed class PrefixLookupTests
                 before = GC.GetAllocatedBytesForCurrentThread();
                 foreach (ProtectionChanged each in (ProtectionChanged[])[new("ab", false), new("a", true)])
                 {
-                    Assert.Contains("far", ProtectedNames.CoveredBy(image, each));
-                    Assert.Contains("far", ProtectedNames.DeadLettersUnder(image, each));
+                    Assert.Contains("far", ProtectedNames.CoveredBy(image, each).ToArray());
+                    Assert.Contains("far", ProtectedNames.DeadLettersUnder(image, each).ToArray());
                 }
             }
 
@@ -85,9 +85,10 @@ public sealed class PrefixLookupTests
         for (int i = 0; i < idle; i++)
         {
             AclBinding grant = new($"User:{i}", AclOperation.All, AclResourceType.Topic, $"idle{i}.");
+            AclBinding ofHost = grant with { ResourceName = $"{AclBinding.VirtualHostPrefix}host{i}" };
             bench.Image = bench.Run($"queue idle{i}.q").Image.Then(
                 new TeamSet(new($"idle{i}.")),
-                new AccessChanged([grant with { PatternType = AclPatternType.Prefixed }], [], []));
+                new AccessChanged([grant with { PatternType = AclPatternType.Prefixed }, ofHost], [], []));
         }
 
         return bench.Image;
