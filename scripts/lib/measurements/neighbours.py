@@ -1,6 +1,6 @@
-"""Measures how the CPU time of each common operation changes when the idle topics, partitions, groups, queues,
-bindings, policies, ACLs or connections beside it grow a hundredfold. Exits with 1 if a cost more than doubles although
-its response stays the same."""
+"""Measures how the CPU time of each common operation changes when one kind of idle resource beside it, such as
+topics, groups, bindings, ACLs or teams, grows a hundredfold. Exits with 1 if a cost more than doubles although its
+response stays the same."""
 
 import argparse
 import os

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Broker.Client;
 using Broker.Model.Acls;
+using Broker.Model.Quotas;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Benchmarks.Neighbours;
@@ -20,9 +22,14 @@ internal sealed record Neighbour(string Name, int BaseCount, Func<Testbed, int, 
         new("partitions", 50, CreatePartitionsAsync),
         new("groups", 50, (bed, count) => InParallelAsync(count, i => CreateGroupAsync(bed.Session, i))),
         new("queues", BaseQueues, (bed, count) => InParallelAsync(count, i => DeclareQueueAsync(bed, i))),
+        new("exchanges", 20, (bed, count) => InParallelAsync(count, i => DeclareExchangeAsync(bed, i))),
         new("bindings", 20, (bed, count) => InParallelAsync(count, i => BindAsync(bed, i))),
         new("policies", 10, (bed, count) => bed.Admin.Exchanges.ChangePoliciesAsync(new([.. Policies(count)], []))),
         new("acls", 100, CreateAclsAsync),
+        new("quotas", 20, (bed, count) => InParallelAsync(count, i => SetQuotaAsync(bed, i))),
+        new("users", 5, (bed, count) => InParallelAsync(count, i => CreateUserAsync(bed, i))),
+        new("teams", 9, (bed, count) => InParallelAsync(count, i => bed.Admin.Teams.SetAsync(new($"team-{i}.")))),
+        new("protections", 20, (bed, count) => InParallelAsync(count, i => ProtectAsync(bed, i))),
         new("connections", 20, (bed, count) => InParallelAsync(count, _ => bed.OpenIdleSessionAsync())),
     ];
 
@@ -51,6 +58,18 @@ internal sealed record Neighbour(string Name, int BaseCount, Func<Testbed, int, 
 
     private static Task<bool> DeclareQueueAsync(Testbed bed, int number) =>
         bed.Admin.Exchanges.DeclareQueueAsync(new($"idle-queue-{number}"));
+
+    private static Task<bool> DeclareExchangeAsync(Testbed bed, int number) =>
+        bed.Admin.Exchanges.DeclareAsync(new($"idle-exchange-{number}", "topic"));
+
+    private static Task SetQuotaAsync(Testbed bed, int number) => bed.Admin.Quotas.AlterAsync(
+        new($"team-{number}"), new Dictionary<string, double?> { [ClientQuota.ProducerByteRate] = 1e6 });
+
+    private static Task CreateUserAsync(Testbed bed, int number) =>
+        bed.Admin.Users.SetPasswordAsync($"team-{number}", BrokerProcess.Password);
+
+    private static async Task ProtectAsync(Testbed bed, int number) =>
+        await bed.Admin.Protections.AddAsync(new($"team-{number}.", IsPrefix: number % 2 == 0));
 
     private static Task<bool> BindAsync(Testbed bed, int number) => bed.Admin.Exchanges.BindAsync(new(
         Testbed.Exchange,

@@ -26,7 +26,7 @@ internal sealed record Operation(
             "groups", "queues"),
         new("list-queues", 1000, Repeat((bed, _) => bed.Client.Queues.ListCountsAsync()), "queues"),
         new("scrape", 4, Repeat((bed, _) => bed.Broker.Http.GetByteArrayAsync(bed.Broker.Metrics)),
-            "topics", "groups", "queues")
+            "topics", "groups", "queues", "teams")
         {
             // The broker repeats its last response for 300 ms.
             Pause = TimeSpan.FromMilliseconds(350),
@@ -41,6 +41,7 @@ internal sealed record Operation(
         new("acknowledge-share", Backlog, AcknowledgeShareAsync),
         new("acknowledge-amqp", Backlog, bed => Task.FromResult(AcknowledgeAmqp(bed))),
         new("connect", 300, Repeat((bed, _) => ConnectAsync(bed))),
+        .. AdminChanges.All,
         new("create-topic", 40, Repeat((bed, i) => bed.Session.CreateTopicsAsync([$"app-topic-{i}"]))),
         new("create-queue", 20, Repeat((bed, i) => bed.Client.Queues.CreateAsync($"app-queue-{i}"))),
         new("create-queue-amqp", 20, bed => Task.FromResult(DeclareQueue(bed))),
@@ -49,7 +50,7 @@ internal sealed record Operation(
     /// <summary>An unmeasured wait before each sample.</summary>
     public TimeSpan Pause { get; init; }
 
-    private static Func<Testbed, Task<Func<int, Task>>> Repeat(Func<Testbed, int, Task> run) =>
+    public static Func<Testbed, Task<Func<int, Task>>> Repeat(Func<Testbed, int, Task> run) =>
         bed => Task.FromResult<Func<int, Task>>(i => run(bed, i));
 
     private static Func<int, Task> Blocking(Action<int> run) => i =>

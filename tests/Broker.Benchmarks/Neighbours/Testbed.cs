@@ -18,7 +18,7 @@ internal sealed class Testbed(BrokerProcess broker, BrokerClient admin, BrokerCl
 
     public BrokerProcess Broker => broker;
 
-    /// <summary>The super user's client, which only prepares measurements.</summary>
+    /// <summary>The super user's client, which prepares measurements and makes the admin changes.</summary>
     public BrokerClient Admin => admin;
 
     public BrokerClient Client => client;
