@@ -77,7 +77,7 @@ internal static class CommandExamples
         broker chaos run --time 5m
         broker chaos exec --input orders --output invoices -- ./service
         broker chaos verify --profile staging
-        broker chaos check report/history.jsonl
+        broker chaos check . --max-write-pause 2s
         broker perf produce load --partitions 12 --duration 30s
         broker perf consume load --consumers 3
         broker perf end-to-end load --rate 5000 --duration 30s
