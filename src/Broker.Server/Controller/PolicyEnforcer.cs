@@ -4,7 +4,6 @@ using Broker.Metadata.Exchanges.Policies;
 using Broker.Model.Acls;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Health;
-using Broker.Server.Security;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
@@ -56,7 +55,7 @@ internal sealed partial class PolicyEnforcer(
             while (IsDue)
             {
                 Inputs inputs = Current;
-                if (IsUnaffected(inputs) || await EnforceAsync(cancellation))
+                if (await EnforceAsync(cancellation))
                     _enforced = inputs;
                 else
                     await Task.Delay(RetryDelay, time, cancellation);
@@ -79,17 +78,6 @@ internal sealed partial class PolicyEnforcer(
 
     private IEnumerable<TopologyRecord> StillKept() =>
         _kept.Select(each => Find(log.Image, each, reviews.MayApply)).OfType<TopologyRecord>();
-
-    /// <summary>An ACL that only allows access to names denies no author anything, and so needs no search.</summary>
-    private bool IsUnaffected(Inputs inputs) =>
-        _kept is [] && _enforced is { } last && last with { Acls = inputs.Acls } == inputs
-        && log.Image.Access is var rules && rules.Acls == inputs.Acls
-        && rules.AclsSince(last.Acls) is { } change
-        && change.Removed.Concat(change.Added).Select(AclIndex.WithEffectiveType).All(acl => acl is
-        {
-            Permission: AclPermission.Allow,
-            ResourceType: not (AclResourceType.Cluster or AclResourceType.User or Resource.HostType),
-        });
 
     /// <summary>False if a commit has failed.</summary>
     private async Task<bool> EnforceAsync(CancellationToken cancellation)

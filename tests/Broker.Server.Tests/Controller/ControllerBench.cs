@@ -116,9 +116,6 @@ internal sealed class ControllerBench : FakePeers<ControllerRequest, ControllerR
     public ReplicaRebuilder RebuilderOf(BrokerId broker, RebuildOptions options) => new(
         _decisions[broker], _logs[broker], this, () => options, Time, Logger);
 
-    public PolicyEnforcer EnforcerOf(BrokerId broker, ReviewContext reviews) =>
-        new(_decisions[broker], _logs[broker], reviews, _ => "", Time, Logger);
-
     public Balancer BalancerOf(BrokerId broker, Func<BalancerOptions> options) => new(
         _decisions[broker], _logs[broker], this, _services[broker].Disks, null, _ => options(), Time, Logger);
 
