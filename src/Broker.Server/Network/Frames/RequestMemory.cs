@@ -56,6 +56,8 @@ internal sealed class RequestMemory : Deadline
     /// <summary>A request above this size is large. One connection may overtake with so many bytes.</summary>
     private long OrdinaryBytes => _capacity / 64;
 
+    private long OvertakingBytes => Pressure.Scale(_capacity / 16);
+
     private bool IsLargeFirst => (_newcomers.TryPeek(out RequestAccount? first) || _holders.TryPeek(out first))
         && first.Wanted > OrdinaryBytes;
 
@@ -206,7 +208,7 @@ internal sealed class RequestMemory : Deadline
     private bool TryOvertake(RequestAccount account, int bytes)
     {
         if (account.Overtaking + bytes > OrdinaryBytes
-            || _overtaking + bytes > Pressure.Scale(_capacity / 16)
+            || _overtaking + bytes > OvertakingBytes
             || !Pressure.TryAdmit(ClientProtocol.Kafka, (long)Copies * bytes))
         {
             return false;
@@ -236,7 +238,9 @@ internal sealed class RequestMemory : Deadline
         ServeFrom(_newcomers);
         if (_newcomers.Count == 0)
             ServeFrom(_holders);
-        if (IsLargeFirst)
+
+        // Many connections may be waiting, so the search runs only if any ordinary request would fit.
+        if (IsLargeFirst && _overtaking + OrdinaryBytes <= OvertakingBytes)
         {
             LetOvertake(_newcomers);
             LetOvertake(_holders);
