@@ -26,6 +26,9 @@ internal static class AccessWarnings
     public const string Unmatched = "acl_wildcard";
     public const string Overlap = "prefix_overlap";
 
+    /// <summary>Each character of a new prefix costs a string and a lookup. A larger change reads all ACLs.</summary>
+    private const int MaxLookups = 2048;
+
     /// <summary>The types of the ACLs that can have a prefix, and the text before it in their stored names.</summary>
     private static readonly (AclResourceType Type, string Marker)[] Namespaces =
     [
@@ -49,6 +52,9 @@ internal static class AccessWarnings
             return FindUnmatched(acls.Distinct());
 
         AccessRules rules = image.Access;
+        if (prefixes.Sum(prefix => (long)prefix.Length) > MaxLookups)
+            return Find([.. rules.Acls.Union(acls)], [.. NameOwner.AllOf(image).Union(owners)]);
+
         HashSet<string> starts = [.. prefixes.SelectMany(StartsOf)];
         IEnumerable<AclBinding> related = Namespaces
             .SelectMany(at => starts.SelectMany(start => prefixes.Contains(start)
@@ -58,7 +64,7 @@ internal static class AccessWarnings
             .Concat(rules.AclsStartingWith(AclResourceType.Topic, AclBinding.VirtualHostPrefix)
                 .Where(acl => PrefixOf(acl) is { } prefix && IsRelated(prefix)));
         return Find(
-            [.. related.Order(rules.Acls.KeyComparer).Union(acls)],
+            [.. related.Union(acls).Order(rules.Acls.KeyComparer)],
             [.. NameOwner.AllOf(image).Where(owner => IsRelated(owner.Prefix)).Union(owners)]);
 
         bool IsRelated(string prefix) => starts.Contains(prefix)

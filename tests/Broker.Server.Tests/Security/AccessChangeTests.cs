@@ -166,6 +166,22 @@ public sealed class AccessChangeTests
             new($"User:{prefix}", All, AclResourceType.Topic, prefix) { PatternType = AclPatternType.Prefixed };
     }
 
+    [Fact]
+    public void Long_new_prefixes_allocate_no_more_than_a_search_of_all_acls()
+    {
+        NameOwner[] owners = [.. "abc".Select(first => new NameOwner(first + new string('x', 1000), IsHost: false))];
+        long all = Allocated(() => AccessWarnings.Find([], owners));
+
+        Assert.InRange(Allocated(() => AccessWarnings.FindAround(_cluster.Image, [], owners)), 1, 2 * all);
+
+        static long Allocated(Func<IEnumerable<AccessWarning>> find)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Empty(find());
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     private Authorizer NewAuthorizer() => new(
         TestOptions.With([SecuredBench.AuthorizerOn, "--allow.everyone.if.no.acl.found=true"]).Authorization,
         () => Rules.Acls, new(new AuditLines()), new FakeTimeProvider())
