@@ -17,8 +17,8 @@ internal sealed class AdminCoverage
 {
     /// <summary>These work on files or the store, or start their own brokers, and never log in.</summary>
     private const string OfflineCommands =
-        "^(backup (prune|verify)|chaos|config|deploy (prepare|install)|dev|log|recover|remote-storage|restore|runbook"
-        + "|serve|site|tls)( |$)";
+        "^(backup (prune|verify)|chaos|completion|config|deploy (prepare|install)|dev|log|recover|remote-storage"
+        + "|restore|runbook|serve|site|tls)( |$)";
 
     private const string ReadingCommands =
         " (list|describe|get|check|status|preview|features|raft|reassignments|restores|health|can-stop)$";
